@@ -2,6 +2,7 @@ import { type LogIndex, logIndex, messageSeq, type NodeId, term } from '../../..
 import type { Message } from '../../../src/raft/messages.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, noopEntry } from '../../../src/raft/state/entry.js'
+import { defaultTuning } from '../../raft/server/options/options.js'
 import { snapshotBytes } from './values.js'
 
 const commandBytes = 300_000
@@ -15,6 +16,13 @@ export const numbered = (from: NodeId, to: NodeId, re: number): Message => ({
   term: term(1),
   voteGranted: true,
 })
+
+/** The longest message of a server with default options: an entry with a command of `maxCommandBytes`. */
+export const longestMessage = (from: NodeId, to: NodeId): Message => {
+  const entries = [commandEntry(term(1), snapshotBytes(5, defaultTuning.maxCommandBytes))]
+  const before = { prevLogIndex: logIndex(0), prevLogTerm: term(0), leaderCommit: logIndex(0) }
+  return { _tag: 'AppendEntries', from, to, seq: messageSeq(1), term: term(1), leaderId: from, ...before, entries }
+}
 
 const at: LogIndex = logIndex(2 ** 40)
 

@@ -2,7 +2,7 @@ import { flag, fn, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { delivery, everyNetwork, incarnations, once, order, senders, unreachable } from './networkTests.js'
 import { type NetworkTrial, NetworkUse } from './networkTrial.js'
-import { inTime, type TestIt } from './testIt.js'
+import { inTime, type TestIt, timeoutFor } from './testIt.js'
 
 /**
  * What a network promises, and how a test gets one. The suite proves each promise. A network may deliver better than it
@@ -69,17 +69,21 @@ export const networkConformance = (it: TestIt, options: NetworkConformance): voi
     ...senders(promises.provesSenders),
   }
   for (const [sentence, run] of Object.entries(tests))
-    it(sentence, async () => {
-      const use = new NetworkUse(await make())
-      try {
-        await inTime(
-          () => run(use),
-          limitMs,
-          use.trial.scheduler,
-          () => use.awaited,
-        )
-      } finally {
-        await use.end()
-      }
-    })
+    it(
+      sentence,
+      async () => {
+        const use = new NetworkUse(await make())
+        try {
+          await inTime(
+            () => run(use),
+            limitMs,
+            use.trial.scheduler,
+            () => use.awaited,
+          )
+        } finally {
+          await use.end()
+        }
+      },
+      timeoutFor(limitMs),
+    )
 }

@@ -2,8 +2,9 @@ import { either } from 'fp-ts'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { Message } from '../../../src/raft/messages.js'
 import { isBytes } from '../../../src/options/kind.js'
+import type { NetworkEvent } from '../../raft/network/network.js'
 import { decodeMessage, encodeMessage } from '../../raft/wire/message.js'
-import { everyMessage, numbered } from './everyMessage.js'
+import { everyMessage, longestMessage, numbered } from './everyMessage.js'
 import type { Joined, NetworkUse } from './networkTrial.js'
 import { holds, same } from './testIt.js'
 import { describeBytes } from './values.js'
@@ -15,7 +16,7 @@ export type NetworkTests = Readonly<Record<string, (use: NetworkUse) => Promise<
 const absent = nodeId('n4')
 
 /** Sends it until it has arrived. Some networks lose messages. */
-const passed = async (use: NetworkUse, message: Message, from: Joined, to: Joined) => {
+const passed = async (use: NetworkUse, message: Message, from: Joined, to: Joined, looksBeforeAgain = 50) => {
   const found = () => to.received.find((event) => event.message._tag === message._tag && event.message.from === from.id)
   let looks = 0
   await use.until(
@@ -27,8 +28,6 @@ const passed = async (use: NetworkUse, message: Message, from: Joined, to: Joine
   )
   return found()!
 }
-
-const looksBeforeAgain = 50
 
 const sameMessage = (found: Message, expected: Message): void => {
   holds(
@@ -51,6 +50,11 @@ export const everyNetwork: NetworkTests = {
     for (const message of everyMessage(n1.id, n2.id)) arrived.push((await passed(use, message, n1, n2)).message)
     // Only now, because a later message may overwrite the buffer of an earlier one.
     for (const [i, message] of everyMessage(n1.id, n2.id).entries()) sameMessage(arrived[i]!, message)
+  },
+  'it carries the longest message of a server with default options': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    const longest = longestMessage(n1.id, n2.id)
+    sameMessage((await passed(use, longest, n1, n2, 100)).message, longest)
   },
   'messages that are sent at once stay apart, and the sender keeps their bytes': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')
@@ -92,6 +96,13 @@ export const everyNetwork: NetworkTests = {
     await use.meet(n1, n3)
     const again = use.join('n2')
     await use.meet(n1, again, n3)
+  },
+  'it ends its subscriptions when its servers have left, if the trial counts them': async (use) => {
+    const { subscriptions } = use.trial
+    if (subscriptions === undefined) return
+    const before = subscriptions()
+    for (const server of await use.connected('n1', 'n2')) server.leave()
+    await use.until('The end of the subscriptions of servers that have left', () => subscriptions() <= before)
   },
 }
 
@@ -167,6 +178,17 @@ const withIncarnations: NetworkTests = {
       same(incarnation, sender.incarnation, 'the incarnation of a received message')
       same(run, sender.run, 'the run of a received message')
     }
+  },
+  'it tells how much a sender has written since its start': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    const written = n1.write()
+    const writtenIn = (event: NetworkEvent) =>
+      (event._tag === 'RunHeard' ? event.heard.run : event._tag === 'Received' ? event.run : null)?.written
+    await use.until(
+      'The present `run()` of a sender, by which servers notice an older copy of its storage,',
+      () => n2.events.some((event) => writtenIn(event) === written),
+      () => n1.send(n2.id, 1),
+    )
   },
   'a server that comes back with an empty disk is not taken for the former one': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')

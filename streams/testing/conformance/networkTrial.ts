@@ -1,9 +1,11 @@
 import { filter, firstValueFrom, from, interval, type ObservableInput, of, startWith, Subject, type Subscription, takeUntil } from 'rxjs'
+import { isObject } from '../../../src/options/kind.js'
 import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Run } from '../../../src/raft/state/runs.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
+import { messageOf } from '../../../src/thrown.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
@@ -26,6 +28,8 @@ export interface NetworkTrial {
   readonly join: (id: string, incarnation: string) => Network
   /** The scheduler of the network, if its time is virtual. The suite moves it. Default: real time. */
   readonly scheduler?: VirtualScheduler
+  /** Counts what is open below the network, such as subscriptions at a broker. With it, the suite finds a leak. */
+  readonly subscriptions?: () => number
   /** Removes what the test leaves behind. */
   readonly end?: () => ObservableInput<unknown>
 }
@@ -47,7 +51,7 @@ const msBetweenTries = 5
 export class Joined {
   readonly message$ = new Subject<Message>()
   readonly events: NetworkEvent[] = []
-  readonly run: Run
+  run: Run
   private readonly lifetime: Subscription
   private failure: { readonly error: unknown } | null = null
 
@@ -66,6 +70,12 @@ export class Joined {
 
   send(to: NodeId, re: number, sender = this.id): void {
     this.message$.next(numbered(sender, to, re))
+  }
+
+  /** Counts a write in its run, and returns the new count. */
+  write(): number {
+    this.run = { ...this.run, written: this.run.written + 1 }
+    return this.run.written
   }
 
   leave(): void {
@@ -91,7 +101,10 @@ export class Joined {
   }
 
   throwIfFailed(): void {
-    if (this.failure !== null) throw new Error(`the network of ${this.id} ended: ${JSON.stringify(this.failure.error)}`)
+    if (this.failure === null) return
+    const { error } = this.failure
+    const text = isObject(error) && !('message' in error) ? JSON.stringify(error) : messageOf(error)
+    throw new Error(`the network of ${this.id} ended: ${text}`, { cause: error })
   }
 
   private get heard(): ReadonlyArray<Received> {

@@ -2,7 +2,7 @@ import { type Check, fn, list, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { everyStateMachine } from './stateMachineTests.js'
 import type { StateMachineConformance } from './stateMachineTrial.js'
-import { inTime, type TestIt } from './testIt.js'
+import { inTime, type TestIt, timeoutFor } from './testIt.js'
 import { done } from './use.js'
 
 /**
@@ -18,14 +18,18 @@ import { done } from './use.js'
 export const stateMachineConformance = <C>(it: TestIt, options: StateMachineConformance<C>): void => {
   const tuned = checked(options, { limitMs: 10_000 }, { make: fn, commands: list(anything), look: anything, limitMs: whole() })
   for (const [sentence, run] of Object.entries(everyStateMachine)) {
-    it(sentence, async () => {
-      const trial = await tuned.make()
-      try {
-        await inTime(() => run({ ...tuned, ...trial }), tuned.limitMs, undefined)
-      } finally {
-        if (trial.end !== undefined) await done(trial.end())
-      }
-    })
+    it(
+      sentence,
+      async () => {
+        const trial = await tuned.make()
+        try {
+          await inTime(() => run({ ...tuned, ...trial }), tuned.limitMs, undefined)
+        } finally {
+          if (trial.end !== undefined) await done(trial.end())
+        }
+      },
+      timeoutFor(tuned.limitMs),
+    )
   }
 }
 

@@ -10,9 +10,10 @@ import {
   stopsAfterFailure,
   survivesPowerLoss,
 } from './storageFaults.js'
+import { secondWriters } from './secondWriters.js'
 import { everyStorage, incarnations } from './storageTests.js'
 import { type StorageTrial, StorageUse } from './storageTrial.js'
-import { inTime, type TestIt } from './testIt.js'
+import { inTime, type TestIt, timeoutFor } from './testIt.js'
 
 type Made<Trial> = () => Trial | Promise<Trial>
 
@@ -72,16 +73,21 @@ export const storageConformance = (it: TestIt, options: StorageConformance): voi
   if (survives && losingPower === undefined) throw new InvalidOption('losingPower', 'is needed to prove survivesPowerLoss')
 
   const test = <Trial extends StorageTrial>(sentence: string, made: Made<Trial>, run: (use: StorageUse<Trial>) => Promise<void>): unknown =>
-    it(sentence, async () => {
-      const use = new StorageUse(await made())
-      try {
-        await inTime(() => run(use), limitMs, use.trial.scheduler)
-      } finally {
-        await use.end()
-      }
-    })
+    it(
+      sentence,
+      async () => {
+        const use = new StorageUse(await made())
+        try {
+          await inTime(() => run(use), limitMs, use.trial.scheduler)
+        } finally {
+          await use.end()
+        }
+      },
+      timeoutFor(limitMs),
+    )
 
-  for (const [sentence, run] of Object.entries({ ...everyStorage, ...incarnations(hasIncarnation) })) test(sentence, make, run)
+  for (const [sentence, run] of Object.entries({ ...everyStorage, ...secondWriters, ...incarnations(hasIncarnation) }))
+    test(sentence, make, run)
   if (losingPower !== undefined) {
     if (survives) test('an acknowledged write survives a power loss', losingPower, survivesPowerLoss)
     else test('a power loss removes acknowledged writes, as declared', losingPower, doesNotSurvivePowerLoss)

@@ -23,7 +23,7 @@ export interface PowerTrial extends StorageTrial {
 
 /** A storage whose writes can fail. */
 export interface FailureTrial extends StorageTrial {
-  /** Called once, after the first write. The second one must fail. */
+  /** Called once, after the first write. The second one must fail, at its last step, such as `COMMIT`. */
   readonly failNextWrite: () => void
 }
 

@@ -65,6 +65,11 @@ export const storageScenarios: Readonly<Record<string, () => ReadonlyArray<Batch
     [persist({ hardState: hardState(2), truncateFrom: 1_100, ...range(2, 1_100) })],
     [persist({ snapshot: pointer(1, 10, base(1_050, 1)), firstIndex: 1_101 })],
   ],
+  // A table puts a short row into the gap that long ones have left. So a read without ORDER BY has another order.
+  'commands of many lengths': () => {
+    const entries = Array.from({ length: 300 }, (_, i) => commandEntry(term(1), snapshotBytes(i, i < 100 ? 1_700 : 10 + (i % 7))))
+    return [[persist({ hardState: hardState(1), entries })]]
+  },
   'large, equal and unaligned commands': () => {
     const bytes = snapshotBytes(1, 1_100_000)
     const commands = [bytes.subarray(0, 600_000), bytes.subarray(600_000), bytes.subarray(3, 10), new Uint8Array(8), new Uint8Array(8)]

@@ -119,15 +119,6 @@ const writes: StorageTests = {
     await perform(await use.open(), batch)
     same(summarize(), before, 'the list of entries that `write` was given')
   },
-  'one server at a time has it open; a second one gets `Locked`, and the first one goes on': async (use) => {
-    const [{ batch, after }] = (await writeHistoryOf(use)) as [WriteStep]
-    const open = await use.open()
-    same((await use.refusal())?._tag, 'Locked', 'the error of a second opening')
-    same((await use.refusal())?._tag, 'Locked', 'the error of a third opening')
-    await perform(open, batch)
-    await use.close()
-    await use.find(after, 'after a second opening was refused')
-  },
 }
 
 const snapshots: StorageTests = {

@@ -3,7 +3,10 @@ import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 
 /** The `it` of a test framework. Those of jest, vitest and `node:test` fit. */
-export type TestIt = (sentence: string, test: () => Promise<void>) => unknown
+export type TestIt = (sentence: string, test: () => Promise<void>, timeoutMs?: number) => unknown
+
+/** The time limit for the framework. It leaves room for `make` and `end`, so that `limitMs` ends a test first. */
+export const timeoutFor = (limitMs: number): number => Math.min(limitMs + 120_000, 2 ** 31 - 1)
 
 /** Throws with `sentence` if `condition` is false. */
 export const holds = (condition: boolean, sentence: string): void => {

@@ -1,4 +1,4 @@
-import { defaultIfEmpty, from, lastValueFrom, type ObservableInput, Subscription } from 'rxjs'
+import { AsyncSubject, defaultIfEmpty, from, lastValueFrom, type Observable, type ObservableInput, Subscription } from 'rxjs'
 import type { Persist, SnapshotPointer } from '../../../src/raft/effect.js'
 import { snapshotRef } from '../../../src/raft/ids.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
@@ -12,13 +12,18 @@ export interface Opened<Open> {
   readonly open: Open
   /** Abandons it, as a crash would. */
   readonly abandon: () => void
+  /** Fails if the storage does, while it is open. */
+  readonly failure$: Observable<never>
 }
 
 export const opened = <Open = OpenStorage>(storage: { open(): ObservableInput<Open> }): Promise<Opened<Open>> =>
   new Promise((resolve, reject) => {
     const lifetime = new Subscription()
     const abandon = (): void => lifetime.unsubscribe()
-    lifetime.add(from(storage.open()).subscribe({ next: (open) => resolve({ open, abandon }), error: reject }))
+    const failure$ = new AsyncSubject<never>()
+    failure$.subscribe({ error: reject })
+    const error = (error: unknown): void => failure$.error(error)
+    lifetime.add(from(storage.open()).subscribe({ next: (open) => resolve({ open, abandon, failure$ }), error }))
   })
 
 /** Stores it in pieces, one after another, as `streams/raft/storage/snapshotStore.ts` does. */

@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
-import { EMPTY, from, map, mergeMap, NEVER, Observable, of, type OperatorFunction, Subject } from 'rxjs'
+import { EMPTY, from, map, mergeMap, NEVER, Observable, of, type OperatorFunction, Subject, tap } from 'rxjs'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
+import { encodeMessage } from '../../../streams/raft/wire/message.js'
 import { type NetworkConformance, networkConformance } from '../../../streams/testing/conformance/networkConformance.js'
 import type { NetworkTrial } from '../../../streams/testing/conformance/networkTrial.js'
 import { failureOf } from './mistakes.js'
@@ -122,6 +123,38 @@ describe('the suite finds a network that', () => {
       }
     }
     expect(await failure('a server that leaves is let go', { make })).toContain('still listens')
+  })
+
+  /** The same network, between each server and `memoryNetwork`. */
+  const around = (changed: (network: Network) => Network) => async (): Promise<NetworkTrial> => {
+    const trial = await inMemory.make()
+    return { ...trial, join: (id, incarnation) => changed(trial.join(id, incarnation)) }
+  }
+
+  it('refuses a message above 1 MiB, and says what was thrown', async () => {
+    const limit = tap((message: Message) => {
+      if (encodeMessage(message).length > 1 << 20) throw new RangeError('max_payload size exceeded')
+    })
+    const make = around((network) => (message$, user) => network(message$.pipe(limit), user))
+    expect(await failure('it carries the longest message', { make })).toBe('the network of n1 ended: max_payload size exceeded')
+  })
+
+  it('reads the run once', async () => {
+    const make = around((network) => (message$, user) => {
+      const run = user!.run!()
+      return network(message$, { ...user!, run: () => run })
+    })
+    expect(await failure('it tells how much a sender has written', { make })).toContain('The present `run()` of a sender')
+  })
+
+  it('leaks a subscription', async () => {
+    let count = 0
+    const leaking = around((network) => (message$, user) => {
+      count++
+      return network(message$, user)
+    })
+    const make = async () => ({ ...(await leaking()), subscriptions: () => count })
+    expect(await failure('it ends its subscriptions', { make })).toContain('The end of the subscriptions')
   })
 
   it('ends with an error', async () => {

@@ -181,3 +181,9 @@ it('a promise without the means to prove it is refused', () => {
     'losingPower: is needed to prove survivesPowerLoss',
   )
 })
+
+it('the framework gets a time limit above `limitMs`', () => {
+  const timeouts: unknown[] = []
+  storageConformance((_sentence, _test, timeoutMs) => timeouts.push(timeoutMs), { ...inMemory, limitMs: 30_000 })
+  expect(new Set(timeouts)).toEqual(new Set([150_000]))
+})
