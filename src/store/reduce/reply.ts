@@ -20,6 +20,8 @@ export interface Decline<E> {
  * a store and in a `scanMachine`.
  *
  * @example
+ * import { createStore, slice } from 'rxraft/store'
+ *
  * const tickets = slice({ name: 'tickets', initial: 0, reducers: (reducer) => ({ drawn: reducer((last) => answer(last + 1, last + 1)) }) })
  * const store = createStore({ id: 'n1', network, storage, slices: { tickets } })
  * const { answer: ticket } = await store.dispatch(tickets.drawn()).outcome()
@@ -31,7 +33,7 @@ export const answer = <V, S = never>(value: V, state?: S): Answer<V, S> => ({ [k
  * dispatcher gets the reason from `outcome()`, with its type.
  *
  * @example
- * const booked = reducer(t.string, (draft: string[], slot) => (draft.includes(slot) ? decline('taken') : void draft.push(slot)))
+ * const booked = (slots: string[], slot: string) => (slots.includes(slot) ? decline('taken') : void slots.push(slot))
  */
 export const decline = <const E>(reason: E): Decline<E> => ({ [kind]: 'Decline', value: reason })
 

@@ -60,7 +60,7 @@ type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline
  *
  * Only the leader runs the reducer, and the log holds each command with its outcome and its change. So you can deploy
  * another reducer, or a seed with a new field. If the reducer throws, the command changes nothing, and ends as `Threw`.
- * It may also return `answer(value)` or `decline(reason)` of `rxraft/store`. Throws `InvalidOption`.
+ * It may also return `answer(value)` or `decline(reason)`. Throws `InvalidOption`.
  *
  * @example
  * const sum = scanMachine((total: number, n: number) => total + n, 0)

@@ -7,6 +7,7 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   identity.json         the server it belongs to; written last by `bootstrap`; only its format changes
  *   identity              the same, under a checksum
  *   cluster.json          only with an autopilot: the founding that it belongs to
+ *   incarnation           only beside a user's own storage: the storage to which the next four files belong
  *   history.json          the name of the history in a store's archive
  *   ages.json             only at a single voter: the ages of the bases in that archive
  *   restart.snapshot      only at a store: a later state than the log's snapshot, which shortens the next start
@@ -30,6 +31,7 @@ export const identityFile = (directory: string): string => join(directory, 'iden
 export const newIdentityFile = (directory: string): string => `${identityFile(directory)}.new`
 export const identityCopy = (directory: string): string => join(directory, 'identity')
 export const clusterFile = (directory: string): string => join(directory, 'cluster.json')
+export const incarnationFile = (directory: string): string => join(directory, 'incarnation')
 export const lockPath = (directory: string): string => join(directory, 'lock')
 export const lockSocketName = (token: string): string => `lock.${token}.sock`
 export const isLockSocket = (name: string): boolean => /^lock\.[0-9a-f]{16}\.sock$/.test(name)

@@ -55,7 +55,7 @@ export const recordsStorage = (database: RecordsDatabase): Storage => ({
 })
 
 /** 32 hexadecimal digits that no other database and no other run has. */
-const drawnName = (): string => crypto.randomUUID().replaceAll('-', '')
+export const drawnName = (): string => crypto.randomUUID().replaceAll('-', '')
 
 class OpenRecords {
   private stored: Recovered
