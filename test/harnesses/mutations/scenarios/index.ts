@@ -39,6 +39,7 @@ import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { overlappingWork } from './overlappingWork.js'
+import { ownSinks } from './ownSinks.js'
 import { plannedChanges } from './plannedChanges.js'
 import { deployedScan, replicatedScan, scanCodecs, scanExcerpts, scanKeys, scanReducers } from './replicatedScan.js'
 import { tieBreaker } from './tieBreaker.js'
@@ -138,6 +139,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   commandLine,
   onCall,
   ...applications,
+  ownSinks,
   autopilotRules,
   lastingFaults,
   slowSyncs,

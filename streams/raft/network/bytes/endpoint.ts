@@ -1,0 +1,161 @@
+import { catchError, concat, defer, EMPTY, finalize, merge, mergeMap, type Observable, observeOn, Subject, throwError } from 'rxjs'
+import type { NodeId } from '../../../../src/raft/ids.js'
+import type { Message } from '../../../../src/raft/messages.js'
+import { messageOf } from '../../../../src/thrown.js'
+import { filterMap } from '../../../base/rx/hotInternals.js'
+import { encodeMessage } from '../../wire/message.js'
+import { Backlog } from '../backlog.js'
+import { differingConstant } from '../constants.js'
+import { admit } from '../inbound.js'
+import { LostMessages } from '../lostMessages.js'
+import type { NetworkError, NetworkEvent, NetworkUser, Rejected } from '../network.js'
+import { isDispensable, unsendable } from '../unsendable.js'
+import { type Arrival, Inbox, type Sender } from './inbox.js'
+import type { EndpointSettings } from './options.js'
+import { Outbox } from './outbox.js'
+import { encodeParcel, type Envelope, type Parcel, parcelIn } from './parcel.js'
+
+/** Each kind of trouble is reported once in this time, because it would repeat with every heartbeat. */
+const reportEveryMs = 10_000
+
+/** A parcel that is no message of Raft. */
+export interface Letter extends Parcel {
+  readonly from: NodeId
+}
+
+/** One run of a server on a network that carries only bytes. */
+export class Endpoint {
+  /** The probes and answers that arrive. */
+  readonly letter$ = new Subject<Letter>()
+  /** Only messages of this founding are heard. */
+  private founding: string | null = null
+  private readonly outbox: Outbox
+  private readonly lostMessages: LostMessages
+  private readonly trouble$ = new Subject<Rejected>()
+  private readonly reportedAt = new Map<Rejected['kind'], number>()
+  /** The last envelope of each sender, since the pieces of a long message have none before its end. */
+  private readonly heard = new WeakMap<Sender, { readonly envelope: Envelope; readonly backlog: Backlog }>()
+
+  constructor(
+    private readonly settings: EndpointSettings,
+    private readonly user: NetworkUser,
+  ) {
+    this.lostMessages = new LostMessages(settings.scheduler)
+    this.outbox = new Outbox(settings, (to, failure) => {
+      this.lostMessages.to(to)
+      if (failure !== undefined)
+        this.report(null, 'limit', `A message to ${to} is lost, because \`send\` failed: ${messageOf(failure.error)}`)
+    })
+  }
+
+  /** The endpoint runs while this is subscribed to. Events come in a later turn, also if `send` delivers at once. */
+  readonly event$: Observable<NetworkEvent> = defer(() => {
+    const { arrived$, scheduler } = this.settings
+    const inbox = new Inbox(this.settings)
+    const taken$ = concat(
+      defer(() => arrived$).pipe(catchError((error: unknown) => deaf(`has failed (${messageOf(error)})`))),
+      deaf('has completed'),
+    ).pipe(filterMap((bytes) => inbox.take(bytes)))
+    return merge(
+      this.trouble$.pipe(observeOn(scheduler)),
+      this.lostMessages.unreachable$,
+      taken$.pipe(
+        mergeMap((taken) => (taken._tag === 'Arrival' ? [taken] : this.report(taken.from, taken.kind, taken.reason))),
+        observeOn(scheduler),
+        mergeMap((arrival) => this.eventsOf(arrival)),
+      ),
+    ).pipe(
+      finalize(() => {
+        this.outbox.end()
+        this.lostMessages.end()
+      }),
+    )
+  })
+
+  /** Sends and hears the messages of that founding, while it is subscribed to. */
+  carry(founding: string, message$: Observable<Message>): Observable<never> {
+    return defer(() => {
+      this.founding = founding
+      return message$.pipe(
+        mergeMap((message) => this.send(message)),
+        finalize(() => (this.founding = null)),
+      )
+    })
+  }
+
+  post(to: NodeId, kind: Envelope['kind'], content: Uint8Array): void {
+    const { incarnation, run, constants = {} } = this.user
+    this.outbox.post(
+      to,
+      encodeParcel({ envelope: { kind, founding: this.founding, incarnation, run: run?.() ?? null, constants }, content }),
+    )
+  }
+
+  private send(message: Message): Observable<never> {
+    const error = unsendable(message)
+    if (error !== null) return fail(error)
+    const { maxMessageBytes } = this.settings
+    const content = encodeMessage(message)
+    if (content.length <= maxMessageBytes) this.post(message.to, 'Message', content)
+    else if (isDispensable(message)) this.lostMessages.to(message.to)
+    else return fail(tooLong(message.to, content.length, maxMessageBytes))
+    return EMPTY
+  }
+
+  private eventsOf({ sender, parcel: bytes, length }: Arrival): ReadonlyArray<NetworkEvent> {
+    const { id, scheduler } = this.settings
+    const { id: from } = sender
+    const last = this.heard.get(sender)
+    if (bytes === null) return last?.backlog.partArrived(length) === true ? this.runHeard(from, last.envelope, { isArriving: true }) : []
+    const parcel = parcelIn(bytes)
+    if (parcel === null)
+      return this.report(from, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
+    const { envelope, content } = parcel
+    const different = differingConstant(id, this.user.constants ?? {}, from, envelope.constants)
+    if (different !== null) return this.report(from, 'handshake', different)
+    const backlog = last?.backlog ?? new Backlog(scheduler)
+    this.heard.set(sender, { envelope, backlog })
+    if (envelope.kind !== 'Message') {
+      this.letter$.next({ from, ...parcel })
+      return this.runHeard(from, envelope)
+    }
+    if (!this.isOfFounding(envelope)) return []
+    const event = admit(content, { from, to: id, incarnation: envelope.incarnation, run: envelope.run })
+    if (event._tag === 'Rejected') return this.report(from, event.kind, event.reason)
+    return backlog.messageArrived(event.message, content.length) ? [...this.runHeard(from, envelope, { isArriving: true }), event] : [event]
+  }
+
+  private isOfFounding({ founding }: Envelope): boolean {
+    return founding !== null && founding === this.founding
+  }
+
+  private runHeard(id: NodeId, envelope: Envelope, sign?: { readonly isArriving: true }): ReadonlyArray<NetworkEvent> {
+    const { incarnation, run } = envelope
+    return incarnation === null || run === null || !this.isOfFounding(envelope)
+      ? []
+      : [{ _tag: 'RunHeard', heard: { id, incarnation, run }, ...sign }]
+  }
+
+  /** Returns no event, because the report comes in a later turn. */
+  private report(from: string | null, kind: Rejected['kind'], reason: string): readonly [] {
+    const now = this.settings.scheduler.now()
+    if (now - (this.reportedAt.get(kind) ?? -Infinity) < reportEveryMs) return []
+    this.reportedAt.set(kind, now)
+    this.trouble$.next({ _tag: 'Rejected', from, kind, reason })
+    return []
+  }
+}
+
+const fail = (error: NetworkError): Observable<never> => throwError((): unknown => error)
+
+const deaf = (what: string): Observable<never> =>
+  fail({
+    _tag: 'NetworkFailed',
+    message: `\`arrived$\` ${what}, so this server would hear nothing more. Let its client reconnect for ever.`,
+  })
+
+const tooLong = (peer: NodeId, length: number, maxMessageBytes: number): NetworkError => ({
+  _tag: 'NetworkFailed',
+  peer,
+  message: `A message of ${length} bytes to ${peer} is longer than maxMessageBytes (${maxMessageBytes}): raise that on every server, or lower maxCommandBytes and maxBytesPerMessage.`,
+})

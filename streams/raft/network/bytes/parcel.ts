@@ -1,0 +1,47 @@
+import * as t from 'io-ts'
+import { Incarnation } from '../../../../src/raft/ids.js'
+import { Run } from '../../../../src/raft/state/runs.js'
+import { unlessThrown } from '../../../../src/thrown.js'
+import { joined } from './piece.js'
+
+/*
+ * The bytes that pieces carry:
+ *
+ *   length of the envelope u32 | envelope as JSON | content
+ *
+ * There is no handshake, so each parcel has all that the greeting of TCP says once.
+ */
+
+const Envelope = t.type({
+  /** `Message`: the content is a message of Raft. A replica's `Probe` and its `Answer` have a nonce and a status. */
+  kind: t.keyof({ Message: null, Probe: null, Answer: null }),
+  /** The `clusterId` of a replica's founding. It is empty under `createRaft`, and null between two foundings. */
+  founding: t.union([t.string, t.null]),
+  incarnation: t.union([Incarnation, t.null]),
+  run: t.union([Run, t.null]),
+  constants: t.record(t.string, t.number),
+})
+export type Envelope = t.TypeOf<typeof Envelope>
+
+export interface Parcel {
+  readonly envelope: Envelope
+  readonly content: Uint8Array
+}
+
+const lengthBytes = 4
+
+export const encodeParcel = ({ envelope, content }: Parcel): Uint8Array => {
+  const json = Buffer.from(JSON.stringify(envelope))
+  const length = Buffer.allocUnsafe(lengthBytes)
+  length.writeUInt32BE(json.length)
+  return joined([length, json, content])
+}
+
+/** Null if the bytes are no parcel of this release. */
+export const parcelIn = (bytes: Uint8Array): Parcel | null =>
+  unlessThrown(() => {
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+    const end = lengthBytes + buffer.readUInt32BE()
+    const envelope: unknown = JSON.parse(buffer.toString('utf8', lengthBytes, end))
+    return Envelope.is(envelope) ? { envelope, content: bytes.subarray(end) } : null
+  }) ?? null

@@ -1,0 +1,282 @@
+import { describe, expect, it } from '@jest/globals'
+import { EMPTY, from, NEVER, of, Subject, throwError, timer } from 'rxjs'
+import { type Incarnation, logIndex, messageSeq, nodeId, term } from '../../../../src/raft/ids.js'
+import { type Message, type NetworkEvent, type NetworkUser, VirtualScheduler } from '../../../../streams/index.js'
+import { networkOver, type NetworkOverOptions } from '../../../../streams/node.js'
+import { maxQueued, sendTimeoutMs } from '../../../../streams/raft/network/bytes/outbox.js'
+import { numbersPerSecond } from '../../../../streams/raft/network/bytes/piece.js'
+import { maxUnfinished, Reassembly } from '../../../../streams/raft/network/bytes/reassembly.js'
+import { networkConformance } from '../../../../streams/testing.js'
+import { numbered } from '../../../../streams/testing/conformance/everyMessage.js'
+import { Broker, secret } from './broker.js'
+
+describe.each<[string, Partial<NetworkOverOptions>]>([
+  ['with a secret', {}],
+  ['that is insecure', { secret: undefined, insecure: true }],
+])('a network %s', (_, options) => {
+  networkConformance(it, {
+    make: () => {
+      const scheduler = new VirtualScheduler()
+      const broker = new Broker(scheduler)
+      return { join: (id) => broker.join(id, options), scheduler, subscriptions: () => broker.subscriptions }
+    },
+    ...{ keepsOrder: true, deliversAll: true, deliversOnce: true, tellsUnreachable: false, tellsIncarnations: true, provesSenders: true },
+  })
+})
+
+const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')]
+const incarnation = '1'.repeat(32) as Incarnation
+const run = { number: 1, nonce: incarnation, found: 0, written: 0 }
+const long = (length: number, seq = 1): Message => ({
+  _tag: 'Propose',
+  ...{ from: n1, to: n2, seq: messageSeq(seq), heard: messageSeq(1), term: term(1) },
+  commands: [new Uint8Array(length).fill(65)],
+})
+
+/** n1 sends to n2, in pieces of 1,000 bytes. */
+const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOverOptions> = {}, user: Partial<NetworkUser> = {}) => {
+  const scheduler = new VirtualScheduler()
+  const broker = new Broker(scheduler)
+  const sent: NonNullable<Broker['sent']> = (broker.sent = [])
+  const start = (id: string, options: Partial<NetworkOverOptions>, known: Partial<NetworkUser> = {}) => {
+    const server = { message$: new Subject<Message>(), events: [] as NetworkEvent[], errors: [] as unknown[] }
+    const event$ = broker.join(id, { maxBytes: 1_000, ...options })(server.message$, {
+      incarnation,
+      run: () => run,
+      configuration$: NEVER,
+      ...known,
+    })
+    from(event$).subscribe({ next: (event) => server.events.push(event), error: (error: unknown) => server.errors.push(error) })
+    return server
+  }
+  const [sender, receiver] = [start('n1', first, user), start('n2', second)]
+  const pass = (ms = 1) => scheduler.runUntil(scheduler.now() + ms)
+  const send = (...messages: Message[]) => {
+    for (const message of messages) sender.message$.next(message)
+    pass()
+  }
+  const deliver = (...pieces: unknown[]) => {
+    for (const piece of pieces) broker.wire$.next(piece as Uint8Array)
+    pass()
+  }
+  /** The pieces of these messages, which do not arrive. */
+  const piecesOf = (...messages: Message[]) => {
+    broker.carry = () => undefined
+    sent.length = 0
+    send(...messages)
+    return sent.map(({ bytes }) => bytes)
+  }
+  const received = () => receiver.events.flatMap((event) => (event._tag === 'Received' ? event.message : []))
+  const reasons = ({ events } = receiver) => events.flatMap((event) => (event._tag === 'Rejected' ? event.reason : []))
+  return { scheduler, broker, sent, sender, receiver, start, pass, send, deliver, piecesOf, received, reasons }
+}
+
+describe('a long message', () => {
+  it('is joined from pieces that come twice, and in any order', () => {
+    const { piecesOf, deliver, received } = pair()
+    const pieces = piecesOf(long(5_000, 1), long(3_000, 2))
+    deliver(...pieces.toReversed(), ...pieces)
+    expect(pieces).toHaveLength(10)
+    expect(received()).toEqual([long(3_000, 2), long(5_000, 1)])
+  })
+
+  it('is lost alone with one of its pieces', () => {
+    const { piecesOf, deliver, received, receiver } = pair()
+    deliver(...piecesOf(long(5_000, 1), long(5_000, 2)).toSpliced(2, 1))
+    expect([received(), receiver.errors]).toEqual([[long(5_000, 2)], []])
+  })
+
+  it('gives signs of life while it arrives', () => {
+    const { piecesOf, deliver, receiver, pass } = pair()
+    const reply: Message = {
+      _tag: 'AppendEntriesReply',
+      from: n1,
+      to: n2,
+      re: messageSeq(1),
+      term: term(1),
+      success: true,
+      matchIndex: logIndex(0),
+      conflict: null,
+    }
+    for (const piece of piecesOf(reply, long(20_000)).slice(0, -1)) {
+      deliver(piece)
+      pass(30)
+    }
+    expect(receiver.events).toContainEqual({ _tag: 'RunHeard', heard: { id: n1, incarnation, run }, isArriving: true })
+  })
+
+  it('stops its sender beyond maxMessageBytes, with the option to raise', () => {
+    const { send, sender } = pair({ maxMessageBytes: 1 << 16 })
+    send({ _tag: 'Ask', from: n1, to: n2, seq: messageSeq(1), term: term(1), data: new Uint8Array(1 << 16) })
+    expect([sender.events, sender.errors]).toEqual([[{ _tag: 'Unreachable', peer: n2 }], []])
+    send(long(1 << 16))
+    expect(sender.errors).toMatchObject([{ _tag: 'NetworkFailed', message: expect.stringContaining('maxMessageBytes') }])
+  })
+})
+
+describe('unfinished messages have a bound', () => {
+  const link = {}
+  it('in bytes and in number', () => {
+    const [small, large] = [new Reassembly(10_000), new Reassembly(1e9)]
+    for (let i = 0; i < 1_000; i++)
+      for (const one of [small, large]) one.add(link, { number: 2 * i, index: 0, count: 2 }, new Uint8Array(800))
+    expect([small.heldBytes, large.heldBytes]).toEqual([10_000, maxUnfinished * 1_000])
+  })
+
+  it('also for one that never ends', () => {
+    const reassembly = new Reassembly(10_000)
+    for (let i = 0; i < 1_000; i++) reassembly.add(link, { number: i, index: i, count: 2 ** 32 - 1 }, new Uint8Array(0))
+    expect(reassembly.heldBytes).toBeLessThanOrEqual(10_000)
+  })
+
+  it('and in time', () => {
+    const reassembly = new Reassembly(10_000)
+    reassembly.add(link, { number: 0, index: 0, count: 2 }, new Uint8Array(800))
+    reassembly.add(link, { number: 6 * numbersPerSecond, index: 0, count: 1 }, new Uint8Array(1))
+    expect(reassembly.heldBytes).toBe(0)
+  })
+})
+
+describe('send', () => {
+  it.each([
+    ['throws', () => JSON.parse('') as unknown],
+    ['fails', () => throwError(() => new Error('Unexpected end of JSON input'))],
+  ])('costs one message if it %s, and is reported once', (_, fail) => {
+    const { broker, send, received, sender, sent, reasons } = pair()
+    broker.carry = (bytes) => ([2, 3].includes(sent.length) ? fail() : broker.wire$.next(bytes))
+    send(long(3_000, 1), long(3_000, 2), long(3_000, 3))
+    expect([received(), sender.errors]).toEqual([[long(3_000, 3)], []])
+    expect(sender.events).toContainEqual({ _tag: 'Unreachable', peer: n2 })
+    expect(reasons(sender)).toEqual(['A message to n2 is lost, because `send` failed: Unexpected end of JSON input'])
+  })
+
+  it('costs one message if its promise rejects', async () => {
+    const { broker, send, received, sent, pass } = pair()
+    const rejected = Promise.reject(new Error('closed'))
+    broker.carry = (bytes) => (sent.length === 1 ? rejected : broker.wire$.next(bytes))
+    send(long(10, 1), long(10, 2))
+    await rejected.catch(() => undefined)
+    pass()
+    expect(received()).toEqual([long(10, 2)])
+  })
+
+  it('is awaited for each server apart', () => {
+    const { broker, scheduler, send, sent, pass } = pair()
+    broker.carry = () => timer(10, scheduler)
+    send(numbered(n1, n2, 1), numbered(n1, n2, 2), numbered(n1, n3, 3))
+    expect(sent.map(({ to }) => to)).toEqual(['n2', 'n3'])
+    pass(10)
+    expect(sent.map(({ to }) => to)).toEqual(['n2', 'n3', 'n2'])
+  })
+
+  it('has a bounded queue and a time limit', () => {
+    const { broker, send, sent, sender, pass } = pair()
+    broker.carry = () => (sent.length === 1 ? NEVER : EMPTY)
+    send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    expect([sent.length, sender.events]).toEqual([1, [{ _tag: 'Unreachable', peer: n2 }]])
+    pass(sendTimeoutMs)
+    expect(sent).toHaveLength(maxQueued.parcels)
+  })
+})
+
+describe('another client of the broker', () => {
+  const other = 'another secret that is long enough too'
+
+  it('reads nothing', () => {
+    const hasCommand = (options: Partial<NetworkOverOptions>) => Buffer.concat(pair(options).piecesOf(long(100))).includes('AAAAAAAA')
+    expect([hasCommand({}), hasCommand({ secret: undefined, insecure: true })]).toEqual([false, true])
+  })
+
+  it.each([
+    [{ secret: other }, 'they have another secret'],
+    [{ secret: undefined, insecure: true }, 'only n2 has a secret'],
+  ])('is not heard with %j', (options, why) => {
+    const { send, received, reasons } = pair(options)
+    send(numbered(n1, n2, 1), numbered(n1, n2, 2))
+    expect([received(), reasons()]).toEqual([[], [expect.stringContaining(why)]])
+  })
+
+  it('can change no byte, cut off none, and shut no true piece out by trying', () => {
+    const { piecesOf, deliver, received, receiver } = pair()
+    const [piece] = piecesOf(numbered(n1, n2, 1)) as [Uint8Array]
+    for (let i = 0; i < piece.length; i++) deliver(piece.with(i, piece[i]! ^ 1), piece.with(i, piece[i]! ^ 3), piece.subarray(0, i))
+    expect([received(), receiver.errors]).toEqual([[], []])
+    deliver(piece)
+    expect(received()).toHaveLength(1)
+  })
+
+  it('cannot give a piece to another receiver', () => {
+    const { piecesOf, deliver, received } = pair()
+    const [piece] = piecesOf(numbered(n1, n3, 1)) as [Uint8Array]
+    deliver(Buffer.from(Buffer.from(piece).toString('latin1').replace('n3', 'n2'), 'latin1'))
+    expect(received()).toEqual([])
+  })
+
+  it('cannot play pieces again, however many have followed', () => {
+    const { send, sent, deliver, received, pass } = pair()
+    for (let i = 0; i < 5_000; i++) {
+      send(numbered(n1, n2, i))
+      pass(i % 100 === 0 ? 1_000 : 0)
+    }
+    deliver(...sent.map(({ bytes }) => bytes))
+    expect(received()).toHaveLength(5_000)
+  })
+
+  it('is heard if the receiver has its secret among several', () => {
+    const { send, received } = pair({ secret: [other, secret] }, { secret: `${secret}\n${other}` })
+    send(numbered(n1, n2, 1))
+    expect(received()).toHaveLength(1)
+  })
+
+  it('stops no server with stray values', () => {
+    const { deliver, reasons, receiver, pass } = pair()
+    deliver(new Uint8Array(0), Buffer.from('rx\x02'))
+    pass(10_000)
+    deliver('text')
+    expect([receiver.errors, reasons()]).toEqual([
+      [],
+      [expect.stringContaining('no server has sent'), expect.stringContaining('Uint8Array')],
+    ])
+  })
+})
+
+it('two runs of a server share no key', () => {
+  const [first, second] = [0, 1].map(() =>
+    pair()
+      .piecesOf(numbered(n1, n2, 1))[0]!
+      .subarray(-100),
+  )
+  expect(first).not.toEqual(second)
+})
+
+it('another cluster is ignored in silence', () => {
+  const { send, receiver } = pair({ cluster: 'other' })
+  send(numbered(n1, n2, 1))
+  expect(receiver.events).toEqual([])
+})
+
+it('a server with other constants is not heard', () => {
+  const { send, received, reasons } = pair({}, {}, { constants: { maxClockDrift: 1 } })
+  send(numbered(n1, n2, 1))
+  expect([received(), reasons()]).toEqual([[], [expect.stringContaining('maxClockDrift is not set at n2 and 1 at n1')]])
+})
+
+it.each([
+  [of(), 'has completed'],
+  [throwError(() => new Error('closed')), 'has failed (closed)'],
+])('the end of arrived$ stops the server: %#', (arrived$, what) => {
+  const { sender, pass } = pair({ arrived$ })
+  pass()
+  expect(sender.errors).toMatchObject([{ _tag: 'NetworkFailed', message: expect.stringContaining(what) }])
+})
+
+it.each<[object, string]>([
+  [{ secret: undefined }, 'secret: is not set'],
+  [{ secret: 'short' }, 'at least 32 characters'],
+  [{ maxBytes: undefined }, 'maxBytes: must be a whole number from 512 on'],
+  [{ arrived$: [] }, 'arrived$: must be an Observable'],
+  [{ id: 'N1' }, 'id: must'],
+  [{ maxByte: 1 }, 'did you mean maxBytes?'],
+])('%j is refused', (wrong, sentence) => {
+  expect(() => networkOver({ id: 'n1', send: () => undefined, arrived$: NEVER, maxBytes: 512, secret, ...wrong })).toThrow(sentence)
+})
