@@ -5,6 +5,8 @@
  * @module rxraft/kv
  */
 export * as kv from '../src/kv/index.js'
+// The types that the client's calls have. A compiler names a member of `kv` only in a file that imports `kv`.
+export type { Key, KvAnswer, KvCommand, KvRefusal, KvResult, LeaseIdBrand, Relation, RevisionBrand } from '../src/kv/index.js'
 export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { CallOptions, KvReadOptions } from './kv/client/asking.js'

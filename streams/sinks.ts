@@ -28,7 +28,7 @@ export { applied, type AppliedOptions, type AppliedSink, type Result } from './r
 export { electionTimer, type ElectionTimerOptions } from './raft/sinks/electionTimer.js'
 export { flush, type FlushOptions } from './raft/sinks/flush.js'
 export { groupCommit, type GroupCommitOptions, type Persisted } from './raft/storage/groupCommit.js'
-export { heartbeat } from './raft/sinks/heartbeat.js'
+export { heartbeat, type HeartbeatOptions } from './raft/sinks/heartbeat.js'
 export { membership, type MembershipOptions, type MembershipSink } from './raft/sinks/membership.js'
 export { outbound } from './raft/network/outbound.js'
 export { proposals, type ProposalsOptions, type ProposalsSink } from './raft/sinks/proposals.js'

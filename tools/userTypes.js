@@ -79,7 +79,7 @@ const usesIn = ({ program, file }) => {
       if (/^[\w$]+$/.test(member.name) && isNewMember(member.declarations?.[0]))
         reached.push({ type: checker.getTypeOfSymbol(member), code: `${value}.${member.name}`, name: `${name}.${member.name}` })
   }
-  return { uses, overloaded }
+  return { uses, overloaded, reached }
 }
 
 /**
@@ -93,8 +93,8 @@ const eachEntry = (folder, visit) => {
   return entries.flatMap((entry) => {
     const head = `import * as entry from '${entry}'`
     // The array keeps a value with a method `then` from being awaited.
-    const exporting = (uses) =>
-      compile('uses.cts', [head, ...uses.map(({ code }, i) => `export const use${i} = async () => [${code}]`), ...helpers])
+    const exporting = (uses, first = head) =>
+      compile('uses.cts', [first, ...uses.map(({ code }, i) => `export const use${i} = async () => [${code}]`), ...helpers])
     return visit(entry, usesIn(compile('uses.cts', [head])), exporting)
   })
 }
@@ -110,17 +110,28 @@ const unnamed = [
 ]
 const isUnnamed = ({ text }) => unnamed.some((file) => new RegExp(`/${file}['"]`).test(text))
 
+/** The names of the key/value client. A program imports them without the namespace `kv`. */
+const ofClient = ['createClient', 'namespace', 'op', 'when', 'valuesOf', 'fetchTransport', 'Holding', 'ClientError', 'WatchError']
+
+/** The errors of a file that imports only the client, and exports each of its uses, and each member of a result. */
+const errorsOfClient = (all, exporting) => {
+  const uses = all.filter(({ name }) => ofClient.includes(/^\.(\w+)/.exec(name)?.[1]))
+  const head = `import { ${ofClient.join()} } from 'rxraft/kv'; const entry = { ${ofClient.join()} }`
+  return errorsOf(exporting(uses, head)).map(({ line, text }) => `rxraft/kv${uses[line - 1]?.name ?? ''}: ${text}`)
+}
+
 /**
  * With `declaration`, the compiler must name each inferred type that a program exports, and it can name only the types
  * that the package exports. So this check exports each use of every public function and method, and gives the errors.
  */
 export const unexportable = (folder) =>
-  eachEntry(folder, (entry, { uses }, exporting) =>
+  eachEntry(folder, (entry, { uses, reached }, exporting) =>
     uses.length === 0
       ? [`No function of ${entry} was found.`]
       : errorsOf(exporting(uses))
           .filter((error) => !isUnnamed(error))
-          .map(({ line, text }) => `${entry}${uses[line - 1]?.name ?? ''}: ${text}`),
+          .map(({ line, text }) => `${entry}${uses[line - 1]?.name ?? ''}: ${text}`)
+          .concat(entry === 'rxraft/kv' ? errorsOfClient([...uses, ...reached], exporting) : []),
   )
 
 const typeArguments = ['', '<{ a: 1 }>', '<{ a: 1 }, { b: 1 }>', '<{ a: 1 }, { b: 1 }, { c: 1 }>']

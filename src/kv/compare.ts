@@ -6,7 +6,7 @@ import type { KeyRange } from '../service/key.js'
  *
  * @example
  * const relation: Relation = '<'
- * const isOld: Compare = { _tag: 'ModRevision', range: single(key('a')), relation, operand: 100 } // or there is no such key
+ * const isOld: kv.Compare = { _tag: 'ModRevision', range: kv.single(kv.key('a')), relation, operand: 100 } // or there is no such key
  */
 export type Relation = '=' | '!=' | '<' | '>'
 

@@ -10,8 +10,8 @@ interface KeyBrand {
  * must be UTF-8. The store itself takes all bytes.
  *
  * @example
- * const ada: Key = key('users/ada')
- * const zoe: Key = keyOfBytes(new TextEncoder().encode('users/zoë'))
+ * const ada: Key = kv.key('users/ada')
+ * const zoe: Key = kv.keyOfBytes(new TextEncoder().encode('users/zoë'))
  * const isBefore = ada < zoe // true
  */
 export type Key = string & KeyBrand

@@ -45,7 +45,7 @@ export type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly 
 
 /** A command, and what its answer means to users. */
 export interface Question<A, C extends KvCommand = KvCommand> {
-  /** Left if it cannot be sent. */
+  /** @internal Left if it cannot be sent. */
   readonly command: commands.Command<C>
   readonly answerOf: (answer: KvAnswer) => A
 }

@@ -8,7 +8,7 @@ import type { ClientFailure } from './outcome.js'
 
 /** A condition of a transaction. `when` makes them. */
 export interface KvCondition {
-  /** Left if it cannot be sent. */
+  /** @internal Left if it cannot be sent. */
   readonly compare: either.Either<ClientFailure, Compare>
 }
 

@@ -27,7 +27,7 @@ export const createScanServer = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
   wiring: Wiring & ScanTestWiring & { readonly judge?: (judged: Judged) => void },
   makeRaft: MakeRaft<C, Outcome>,
-): ScanServer<C, S, R> => {
+): ScanServer<C, S, R, C, never> => {
   const config = scanConfigOf(options, wiring)
   const pending = new PendingProposals()
   const work = new LeaderWork()
@@ -37,7 +37,7 @@ export const createScanServer = <C, S, R>(
   const parts: ScanParts = { pending, work, scan, gate, keyedCalls }
   const raft = makeRaft(raftOptionsOf(options, config, parts), raftWiringOf(wiring, config, parts))
   connect(raft, config, parts)
-  return { ...raft, ...scanMembers(raft, scan) } as ScanServer<C, S, R>
+  return { ...raft, ...scanMembers(raft, scan) } as ScanServer<C, S, R, C, never>
 }
 
 interface ScanParts {

@@ -32,6 +32,12 @@ export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit
   }
 }
 
+/**
+ * `Scan` if the compiler has found the state `S` of a scan, and else `Plain`. The last signature of a function needs
+ * it, or the compiler would blame the scan for any wrong option.
+ */
+export type IfScan<S, Scan, Plain> = unknown extends S ? Plain : Scan
+
 /** The members that a `scanMachine` adds to its server. */
 export interface ScanMembers<S, R, Input, E = never> {
   /**
@@ -132,8 +138,12 @@ export interface KeyedCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw
   outcome(options?: WaitOptions): Promise<AppliedEvent<R> | AppliedEarlier | DeclinedIfAny<E>>
 }
 
-/** A server with a `scanMachine`, as `createRaft` and `openRaft` make it. */
-export type ScanServer<C, S, R = S, Input = C, E = never> = ScanOutcomes<C, S, R, Input, E> & ScanRaft<C, S, R, Input, E>
+/**
+ * A server with a `scanMachine`, as `createRaft` and `openRaft` make it. `ScanServer<Command, State>` takes one with
+ * any answers and any reasons to decline. Name `R` and `E` to read these with their types.
+ */
+export type ScanServer<C, S, R = unknown, Input = C, E = unknown extends R ? unknown : never> = ScanOutcomes<C, S, R, Input, E> &
+  ScanRaft<C, S, R, Input, E>
 
 /** A server with a `scanMachine`. */
 export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & ScanFeed<C> & Raft<C, R, Input>

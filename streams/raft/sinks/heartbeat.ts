@@ -5,7 +5,8 @@ import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { deadline } from './deadlineInternals.js'
 
-interface HeartbeatOptions {
+/** The options of `heartbeat`. */
+export interface HeartbeatOptions {
   readonly heartbeatMs: number
   readonly scheduler: SchedulerLike
   /** True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. */

@@ -9,7 +9,7 @@ import type { MarbleCluster } from './options.js'
 import type { ServerParts } from './player.js'
 
 /** Without a `scanMachine`, its `value$`, `readValue` and `outcomes` throw. */
-export type UserServer = ScanServer<unknown, unknown, unknown>
+export type UserServer = ScanServer<unknown, unknown, unknown, unknown, never>
 
 const maxWarnings = 16
 const warnings = new WeakMap<MarbleCluster, Set<string>>()
