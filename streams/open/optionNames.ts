@@ -10,7 +10,7 @@ import { replicaNames, type ReplicaOptions } from './options.js'
 
 const own = ['id', 'network', 'storage', 'scheduler', 'lost', 'group'] as const
 
-/** The options that a replica sets by itself. */
+/** The options of a server that a replica sets by itself, or takes in another form. */
 export type Own = (typeof own)[number]
 
 /** The options that `openStore` has beside those of its store. */
@@ -28,15 +28,12 @@ export type OpenRaftOptions = ReplicaOptions & {
   readonly leaderWaitMs?: number | undefined
 }
 
-const made = 'it is made from `peers` and `data`, so leave it out, or use createStore or createRaft'
-const replicaAdvice = { network: made, storage: made }
-
 /** The options of `openStore`. Throws `InvalidOption` for an unknown name. */
 export const knownOpenStoreOptions = <O extends object>(given: O): O => {
   const options = known(
     given as OpenStoreOptions & Omit<StoreOptions<never>, Own | 'codeMonitor'>,
     [...replicaNames, 'scheduler', 'archive', ...without(storeNames(), [...own, 'codeMonitor'])],
-    { advice: { ...storeAdvice(), ...replicaAdvice } },
+    { advice: storeAdvice() },
   )
   checkSnapshotLimits(options.snapshots)
   return options as O
@@ -46,7 +43,7 @@ export const knownOpenStoreOptions = <O extends object>(given: O): O => {
 export const knownOpenRaftOptions = <O extends object>(given: O): O => {
   const names = [...replicaNames, 'scheduler', 'leaderWaitMs', ...without(raftNames(), own)] as const
   const archive = 'only openStore saves an archive, so save this server with backup()'
-  const wording = { advice: { ...serverAdvice, ...replicaAdvice, archive } }
+  const wording = { advice: { ...serverAdvice, archive } }
   const options = isScanMachine((given as Partial<RaftOptions> | null | undefined)?.stateMachine)
     ? known(given as OpenRaftOptions & Omit<ScanRaftOptions<never, unknown>, Own>, [...names, 'idempotencyKeys'], wording)
     : known(given as OpenRaftOptions & Omit<RaftOptions, Own>, names, wording)

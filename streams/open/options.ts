@@ -1,18 +1,21 @@
 import type { SchedulerLike } from 'rxjs'
+import { addressByName } from '../../src/raft/autopilot/byName.js'
 import { defaultHealing, type Healing } from '../../src/raft/autopilot/healing.js'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
 import type { WaitOptions } from '../base/abort.js'
 import { allInterfaces, isLoopback, isUnspecified } from '../base/net/interfaces.js'
-import { check, flag, fn, optional, orNull, whole } from '../../src/options/checks.js'
+import { type Check, check, flag, fn, optional, orNull, whole } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { namesIn } from '../../src/options/names.js'
 import { known } from '../../src/options/given.js'
 import type { Credentials, Renewable } from '../base/tls/credentials.js'
 import type { Secret } from '../base/tls/secret.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
+import type { ByteNetwork } from '../raft/network/bytes/networkOver.js'
+import type { MapStorage } from '../raft/storage/map/storageOver.js'
 import { name } from '../raft/storage/disk/bootstrap.js'
-import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
+import { addressIn, defaultPort, foundersByName, foundersIn, type Peers, unreachable } from './peers.js'
 
 /**
  * The options for the disk, the network and the cluster of a replica. Usually only `id` differs between replicas. You
@@ -24,15 +27,20 @@ export interface ReplicaOptions extends WaitOptions {
   /**
    * The replicas that bootstrap the cluster, usually three, as in `n1=10.0.0.1:7501,n2=…`. Replicas that join later
    * need no entry. An entry without a name takes the first label of its host, and the default port is 7501. `'local'`
-   * runs a single replica for development.
+   * runs a single replica for development. With `network`, it has only names: `n1,n2,n3`.
    */
   readonly peers: Peers | undefined
-  /** The data directory of this replica. It is made if it is missing. */
-  readonly data: string | undefined
+  /** The data directory of this replica. It is made if it is missing. Only `openRaft` with `storage` needs none. */
+  readonly data?: string | undefined
+  /** In place of TCP: your own network, from `networkOver` (docs/writing-a-sink.md). */
+  readonly network?: ByteNetwork | undefined
+  /** In place of the log in `data`: your own storage, from `storageOver` (docs/writing-a-sink.md). */
+  readonly storage?: MapStorage | undefined
   /**
    * A random string of at least 32 characters, which all replicas share. Anyone who has it can join and read all data.
    * To rotate it, pass an array or several lines: the replica offers the secrets in turn, and accepts all. Without
-   * `secret` or `tls`, all addresses must be on this machine.
+   * `secret` or `tls`, all addresses must be on this machine. With `network`, it protects only the port for the command
+   * line, and its default is the secret of that network.
    */
   readonly secret?: Secret | undefined
   /** In place of `secret`: a certificate that names this replica, as for `tcpNetwork`. */
@@ -44,7 +52,10 @@ export interface ReplicaOptions extends WaitOptions {
    * the IP address from which it reaches the founders, and their port.
    */
   readonly address?: string | Address | undefined
-  /** Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. */
+  /**
+   * Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. With
+   * `network`, only the command line and the dashboard call there, and it has no default.
+   */
   readonly listen?: string | Address | undefined
   /**
    * True: empty founders bootstrap a new cluster by themselves, and so again after they have all lost their disks.
@@ -73,6 +84,8 @@ export const replicaNames = [
   'id',
   'peers',
   'data',
+  'network',
+  'storage',
   'secret',
   'tls',
   'cluster',
@@ -95,8 +108,10 @@ export interface Place {
   readonly peers: ReadonlyMap<NodeId, Address>
   /** Without a host, the replica finds it out. */
   readonly own: { readonly host: string | null; readonly port: number }
-  /** Null: it has no port for other replicas. */
+  /** Null: it has no port, or only a local one for the command line. */
   readonly listen: Address | null
+  /** What its port demands. */
+  readonly secret?: Secret | undefined
 }
 
 /** Fills in the defaults and checks the options. `tcpSettings` checks `secret` and `tls`. Throws `InvalidOption`. */
@@ -113,21 +128,40 @@ export const tunedReplica = (options: ReplicaOptions) => {
       recorderBytes: optional(whole(recorderBytes === 0 ? 0 : 1 << 20)),
     },
   )
-  const tuned = { ...options, id, data, cluster, mayVote, ...healingIn(heal), ...placeIn(id, options) }
+  const place = options.network === undefined ? placeIn(id, options) : placeOnNetwork(id, cluster, options.network, options)
+  const tuned = { ...options, id, data, cluster, mayVote, ...healingIn(heal), ...place }
   if (!mayVote && tuned.peers.has(id))
     throw new InvalidOption('mayVote', `must not be false for ${id}, because founders vote: give it a name that is not in \`peers\``)
   // A cluster on one machine is for development and tests.
   return { ...tuned, mayFound: mayFound ?? [...tuned.peers.values()].every(({ host }) => isLoopback(host)) }
 }
 
-/** The name of a replica, and its directory. Throws `InvalidOption`. */
-export const directoryIn = ({ id, data }: Pick<ReplicaOptions, 'id' | 'data'>): { readonly id: NodeId; readonly data: string } => {
+/** The name of a replica, and its directory. That is null only beside a `storage`. Throws `InvalidOption`. */
+export const directoryIn = ({
+  id,
+  data,
+  storage,
+}: Pick<ReplicaOptions, 'id' | 'data' | 'storage'>): { readonly id: NodeId; readonly data: string | null } => {
   if (id === undefined || id === '') throw new InvalidOption('id', 'is not set: give each replica a name of its own, such as its host name')
   if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+  if (storage !== undefined) madeBy('storageOver', 'MapStorage')('storage', storage)
+  return { id, data: storage !== undefined && data === undefined ? null : dataIn(data) }
+}
+
+/** Throws `InvalidOption`. */
+export const dataIn = (data: unknown): string => {
   if (typeof data !== 'string' || data.trim() === '')
     throw new InvalidOption('data', 'is not set: name the directory for the data of this replica')
-  return { id, data }
+  return data
 }
+
+/** A replica needs more of its sinks than the interfaces `Network` and `Storage` have. */
+const madeBy =
+  (maker: string, tag: string): Check =>
+  (option, sink) => {
+    if ((sink as { readonly _tag?: unknown } | null)?._tag !== tag)
+      throw new InvalidOption(option, `must come from ${maker} (docs/writing-a-sink.md): give any other one to createRaft or createStore`)
+  }
 
 export type TunedReplica = ReturnType<typeof tunedReplica>
 
@@ -165,4 +199,26 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
     )
   const isSpecific = given !== undefined && !isUnspecified(given.host)
   return { peers, own: address ?? { host: isSpecific ? given.host : null, port: listen.port }, listen }
+}
+
+/** On a user's own network, the port serves only the command line. */
+const placeOnNetwork = (id: NodeId, cluster: string, network: ByteNetwork, options: ReplicaOptions): Place => {
+  madeBy('networkOver', 'ByteNetwork')('network', network)
+  const { id: itsId, cluster: itsCluster = cluster, secrets } = network.settings
+  if (itsId !== id || itsCluster !== cluster)
+    throw new InvalidOption(
+      'network',
+      `is that of ${itsId} of the cluster ${itsCluster}, and this is ${id} of ${cluster}: give both the same names`,
+    )
+  if (options.address !== undefined)
+    throw new InvalidOption('address', 'cannot be used with `network`, which reaches a replica by its name')
+  const listen = options.listen === undefined ? null : addressIn('listen', options.listen)
+  const hasTls = (options.tls ?? null) !== null
+  const secret = options.secret ?? (hasTls || secrets.length === 0 ? undefined : secrets)
+  if (listen !== null && !isLoopback(listen.host) && secret === undefined && !hasTls)
+    throw new InvalidOption(
+      'secret',
+      `is not set, and ${listen.host} is not a loopback address. The command line reads all data: give a secret, or \`tls\``,
+    )
+  return { peers: foundersByName(options.peers), own: addressByName(id), listen, secret }
 }

@@ -1,11 +1,13 @@
 import { either } from 'fp-ts'
+import { addressByName } from '../../src/raft/autopilot/byName.js'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { type Address, addressText, isAddress } from '../../src/raft/state/address.js'
 import { isLoopback, isUnspecified } from '../base/net/interfaces.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
+import { shown } from '../../src/options/kind.js'
 import { entriesOf, unfitName, writtenAddress, writtenPeer } from './notation.js'
 
-/** The founders: `n1=10.0.0.1:7501,n2=…`, a list of such entries, or addresses by name. */
+/** The founders: `n1=10.0.0.1:7501,n2=…`, a list of such entries, or addresses by name. With `network`: `n1,n2,n3`. */
 export type Peers = string | ReadonlyArray<string> | Readonly<Record<string, string | Address>>
 
 export const defaultPort = 7501
@@ -27,6 +29,21 @@ export const foundersIn = (peers: unknown): ReadonlyMap<NodeId, Address> => {
   const entries = entriesIn(peers)
   // Each replica with an unset variable would bootstrap a cluster of its own.
   if (entries.length === 0) throw new InvalidOption('peers', `is not set: ${form}, or 'local' for one replica in development`)
+  return foundersOf(entries)
+}
+
+/** The founders on a user's own network, which have only names. Throws `InvalidOption`. */
+export const foundersByName = (peers: unknown): ReadonlyMap<NodeId, Address> => {
+  const names: unknown = typeof peers === 'string' ? entriesOf(peers) : peers
+  if (peers === 'local' || !Array.isArray(names) || names.length === 0 || !names.every(isNodeId))
+    throw new InvalidOption(
+      'peers',
+      `must have only the names of the founders, because \`network\` is set: write n1,n2,n3, not ${shown(peers)}`,
+    )
+  return foundersOf(names.map((name) => [name, addressByName(name)]))
+}
+
+const foundersOf = (entries: ReadonlyArray<readonly [string, Address]>): ReadonlyMap<NodeId, Address> => {
   const founders = new Map<NodeId, Address>()
   for (const [name, address] of entries) {
     if (!isNodeId(name)) throw new InvalidOption('peers', unfitName(name))

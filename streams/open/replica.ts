@@ -163,8 +163,8 @@ const adminOf = <S extends Startable, Internals>(
   })
 }
 
-const shown = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
-  listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
+const shown = ({ listen, network, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
+  listen === null && network === undefined ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
 
 /** Gives the events and rejections to the option `log`, and the steps to the flight recorder. */
 const logEvents = <S extends Startable, Internals>(
@@ -174,7 +174,7 @@ const logEvents = <S extends Startable, Internals>(
   const lineOf = ({ level, message }: ReplicaEvent): string => `${id} ${level}: ${printable(message)}`
   if (log !== null) events.event$.subscribe(log === undefined ? (event) => warn(lineOf(event)) : neverThrowing('log', log, lineOf))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
-  recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
+  if (data !== null) recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
 }
 
 /** Rejects with an `OpenError` if the server stops while it starts. A later failure becomes an event. */
@@ -199,19 +199,20 @@ const start = async <S extends Startable, Internals>(site: Site, { server, raft 
   measuring$.pipe(takeUntil(raft.stopped$)).subscribe()
 }
 
-/** A replica without peers opens a port only for the command line. It goes on if that port cannot be opened. */
+/** A replica without a port opens one for the command line, if it has a directory. It goes on if that fails. */
 const serveLocally = (
   { options, platform, events, scheduler }: Site,
   admitAdmin: AdmitAdmin,
   stopped$: Observable<unknown>,
 ): Promise<void> =>
   new Promise((resolve) => {
-    if (options.listen !== null || platform.port !== undefined) return resolve()
+    const { listen, data } = options
+    if (listen !== null || data === null || platform.port !== undefined) return resolve()
     const error = ({ message }: Pick<Error, 'message'>): void => {
       events.notice(`The command line cannot reach this replica: ${message}`)
       resolve()
     }
-    servingLocally({ ...options, scheduler, admitAdmin })
+    servingLocally({ ...options, data, scheduler, admitAdmin })
       .pipe(takeUntil(stopped$))
       .subscribe({ next: resolve, complete: resolve, error })
   })

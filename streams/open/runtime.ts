@@ -1,12 +1,30 @@
-import { concat, defer, EMPTY, first, forkJoin, map, NEVER, type Observable, of, switchMap, take, tap, throwError } from 'rxjs'
+import {
+  concat,
+  defer,
+  EMPTY,
+  filter,
+  first,
+  forkJoin,
+  map,
+  merge,
+  NEVER,
+  type Observable,
+  of,
+  switchMap,
+  take,
+  tap,
+  throwError,
+} from 'rxjs'
 import { isFounder } from '../../src/raft/autopilot/bootstrap.js'
+import type { NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { Autopilot, type AutopilotOptions } from '../raft/autopilot/autopilot.js'
 import { noCluster } from '../../src/raft/autopilot/clusterRecord.js'
 import type { Events } from '../raft/autopilot/events.js'
 import type { PeerPort } from '../raft/autopilot/peerPort.js'
-import type { Network } from '../raft/network/network.js'
+import type { ByteNetwork } from '../raft/network/bytes/networkOver.js'
+import { type Network, type NetworkEvent, type NetworkUser, unknownUser } from '../raft/network/network.js'
 import { type TcpHooks, type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../raft/network/tcp/tcpNetwork.js'
 import type { Conditions } from '../raft/server/life/conditions.js'
@@ -16,13 +34,17 @@ import { clusterRecordOnDisk, ensureDirectory } from '../raft/storage/disk/clust
 import { type DiskOptions, type DiskStorage, diskStorage } from '../raft/storage/disk/diskStorage.js'
 import { readIdentity } from '../raft/storage/disk/identity.js'
 import { conditionBehind, type Notify } from '../raft/storage/disk/notice.js'
+import { withSideDirectory } from '../raft/storage/disk/sideDirectory.js'
 import type { HostStorage } from '../raft/storage/hostStorage.js'
+import { replicaMap } from '../raft/storage/map/replicaMap.js'
 import type { OpenStorage, Storage } from '../raft/storage/storage.js'
+import { adminPort } from './admin/adminPort.js'
+import { BytePort } from './bytePort.js'
 import type { TunedReplica } from './options.js'
 import { TcpPort } from './tcpPort.js'
 import { trapsIn } from './traps.js'
 
-/** What a server runs on: a data directory and a TCP port. Nothing is opened before the server starts. */
+/** What a server runs on: a storage and a network. Nothing is opened before the server starts. */
 export interface Runtime {
   readonly network: Network
   readonly storage: Storage
@@ -68,22 +90,44 @@ export const pilotedRuntime = (
   options: TunedReplica,
   events: Events,
   conditions: Conditions,
-  { clientPort, tcp, disk, port: given, admitAdmin, slackMs }: Partial<RuntimeOptions> & Platform & TcpHooks = {},
+  { clientPort, disk, ...hooks }: Partial<RuntimeOptions> & Platform & TcpHooks = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
-  const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
-  const tcpPort =
-    listen === null || given !== undefined
-      ? null
-      : new TcpPort(
-          { ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin, slackMs },
-          { ...own },
-        )
-  if (tcpPort !== null) for (const warning of trapsIn(options)) events.notice(warning)
-  const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
-  const files = diskStorage(data, { id, notify: notifying(events, conditions), ...disk })
-  const settings = { ...options, clientPort, localData: listen === null ? data : undefined }
-  const autopilot = new Autopilot({ ...settings, scheduler, port, conditions, ...directoryOf(options, files, disk) }, events)
-  return { network: autopilot.network, storage: autopilot.storage, autopilot, tcp$: tcpPort?.network$ ?? EMPTY }
+  const { id, data, listen, network: own, scheduler = defaultClock } = options
+  const { port, tcp$, beside } = own === undefined ? overTcp(options, hooks) : overBytes(options, own, hooks)
+  if (hooks.port === undefined) for (const warning of trapsIn(options)) events.notice(warning)
+  const kept = withFounderTest(id, keptBy(options, { id, notify: notifying(events, conditions), ...disk }))
+  const settings = { ...options, clientPort, localData: listen === null && data !== null ? data : undefined }
+  const autopilot = new Autopilot({ ...settings, scheduler, port, conditions, ...kept }, events)
+  const network: Network =
+    beside === undefined ? autopilot.network : (message$, user = unknownUser) => merge(beside(user), autopilot.network(message$, user))
+  return { network, storage: autopilot.storage, autopilot, tcp$ }
+}
+
+/** How a replica reaches the others, and how the command line reaches it. */
+interface Ports extends Pick<Runtime, 'tcp$'> {
+  readonly port: PeerPort
+  /** What runs as long as the server does, and not only for one founding. */
+  readonly beside?: (user: NetworkUser) => Observable<NetworkEvent>
+}
+
+const overTcp = (
+  options: TunedReplica,
+  { tcp, port: given, admitAdmin, slackMs }: Partial<RuntimeOptions> & Platform & TcpHooks,
+): Ports => {
+  const { id, cluster: clusterId, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
+  if (listen === null || given !== undefined) return { port: given ?? noPort(options.peers.get(id)!), tcp$: EMPTY }
+  const settings = tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler })
+  const port = new TcpPort({ ...settings, admitAdmin, slackMs }, { ...own })
+  return { port, tcp$: port.network$ }
+}
+
+const overBytes = (options: TunedReplica, { settings }: ByteNetwork, { admitAdmin, slackMs }: TcpHooks): Ports => {
+  const { id, cluster, listen, secret = null, tls = null, scheduler = defaultClock } = options
+  const port = new BytePort({ ...settings, cluster }, slackMs)
+  if (listen === null) return { port, tcp$: EMPTY, beside: (user) => port.run(user) }
+  const admin = adminPort({ id, clusterId: cluster, listen, secret, tls, scheduler }, admitAdmin)
+  const rejected$ = defer(() => admin(NEVER)).pipe(filter(({ _tag }) => _tag === 'Rejected'))
+  return { port, tcp$: of(admin), beside: (user) => merge(port.run(user), rejected$) }
 }
 
 /** Reports the notices of a disk. While the disk waits, that is a condition. */
@@ -105,25 +149,37 @@ export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ 
     return forkJoin([state$.pipe(take(1)), listening$])
   })
 
-/** The log and the founding in a data directory. Only both together show whether it is that of a founder. */
-const directoryOf = (
-  { id, cluster: clusterId, data }: TunedReplica,
-  files: Storage,
-  { fileSystem }: DiskOptions = {},
-): Pick<AutopilotOptions, 'storage' | 'record'> => {
-  const file = clusterRecordOnDisk(data, fileSystem)
+type Kept = Pick<AutopilotOptions, 'storage' | 'record'>
+
+/** The log and the founding of a replica: in its data directory, or in a user's own storage. */
+const keptBy = ({ id, cluster, data, storage: own }: TunedReplica, disk: DiskOptions): Kept => {
+  const { fileSystem } = disk
+  if (own !== undefined) {
+    const { storage, record } = replicaMap(own.database, { id, cluster })
+    return { storage: data === null ? storage : withSideDirectory(storage, data, fileSystem), record }
+  }
+  const files = diskStorage(data!, disk)
+  const opened$ = defer(() => files.open())
+  return {
+    storage: { open: () => concat(ensureDirectory(data!, { id, clusterId: cluster }, fileSystem), opened$) },
+    record: clusterRecordOnDisk(data!, fileSystem),
+  }
+}
+
+/** Only the log and the founding together show whether a storage is that of a founder. */
+const withFounderTest = (id: NodeId, { storage, record: stored }: Kept): Kept => {
   let record = noCluster
   // The returned function must not keep the server's first log in memory.
   const founderTest = ({ log, incarnation }: OpenStorage['recovered']): (() => boolean) => {
     const hasMembers = members(log.configuration).length > 0
     return () => hasMembers || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
   }
-  const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: founderTest(opened.recovered) })))
+  const opened$ = defer(() => storage.open()).pipe(map((opened) => ({ ...opened, isFounder: founderTest(opened.recovered) })))
   return {
-    storage: { open: () => concat(ensureDirectory(data, { id, clusterId }, fileSystem), opened$) },
+    storage: { open: () => opened$ },
     record: {
-      read: () => file.read().pipe(tap((found) => (record = found))),
-      write: (next) => file.write((record = next)),
+      read: () => stored.read().pipe(tap((found) => (record = found))),
+      write: (next) => stored.write((record = next)),
     },
   }
 }

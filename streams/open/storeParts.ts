@@ -23,8 +23,13 @@ import type { Site } from './site.js'
 /* The parts of `openStore`, each with its files and its share of the site. */
 
 /** The store must run the returned protocol, by which the replicas tell each other what they have archived. */
-export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number): Archiving & { readonly protocol: Protocol } => {
-  const { cluster, data } = site.options
+export const archiveAt = (
+  site: Site,
+  data: string,
+  options: ArchiveOptions,
+  drainMs: number,
+): Archiving & { readonly protocol: Protocol } => {
+  const { cluster } = site.options
   const fileSystem = site.platform.disk?.fileSystem
   const gossip = createGossip(() => site.wiring.state$.current)
   const archive = archiving({
@@ -41,7 +46,8 @@ export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number):
 }
 
 export const restartsAt = (
-  { id, options: { data }, platform, storage, diskFull$, wiring: { state$, warn }, scheduler }: Site,
+  { id, platform, storage, diskFull$, wiring: { state$, warn }, scheduler }: Site,
+  data: string,
   { snapshots, drainMs }: Pick<QuickRestartsOptions, 'snapshots' | 'drainMs'>,
   backlog: Backlog | undefined,
 ): QuickRestarts => {

@@ -1,9 +1,10 @@
 import { type Condition, type ConditionTag, inTableOrder, withStalledDisk } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
-import { type Address, addressText } from '../state/address.js'
+import type { Address } from '../state/address.js'
 import { type Member, membersOf, type Simple, voterSets } from '../state/configuration.js'
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
+import { replicaText } from './byName.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
 import { prospectOf } from './healing.js'
 import { whyAwaitingPeers } from './hold.js'
@@ -132,5 +133,5 @@ const isHeard = (state: AutopilotState, member: Member, withinMs: number): boole
 const failureText = (state: AutopilotState, id: NodeId, address: Address | undefined): string => {
   if (id === state.server.id || address === undefined) return ''
   const failure = probeOf(state, address)?.failure ?? null
-  return failure === null ? '' : ` ${id} at ${addressText(address)}: ${failure}.`
+  return failure === null ? '' : ` ${replicaText(id, address)}: ${failure}.`
 }

@@ -2,6 +2,7 @@ import * as t from 'io-ts'
 import { NodeId } from '../ids.js'
 import { addressText } from '../state/address.js'
 import { decideBootstrap } from './bootstrap.js'
+import { nameAt } from './byName.js'
 import { heardWithin } from './discovery.js'
 import { type AutopilotSettings, type AutopilotState, statusOf } from './state.js'
 import { recentMs } from './timing.js'
@@ -37,11 +38,13 @@ export const chanceOfFounding = (state: AutopilotState): Chance => {
 
 /** The choice that an operator has at empty replicas. */
 export const bothWaysText = (settings: AutopilotSettings): string =>
-  `If this cluster is NEW, run \`rxraft found ${flagFor(settings)}\` once. If it had data, mount its volumes, or restore a backup with \`rxraft restore\` (docs/lost-data.md).`
+  `If this cluster is NEW, run ${commandFor(settings)}. If it had data, mount its volumes, or restore a backup with \`rxraft restore\` (docs/lost-data.md).`
 
-const flagFor = ({ peers, localData }: AutopilotSettings): string =>
-  localData === undefined
-    ? `--replicas ${forShell([...peers].map(([id, address]) => `${id}=${addressText(address)}`).join())}`
-    : `--data ${forShell(localData)}`
+const commandFor = ({ peers, localData }: AutopilotSettings): string => {
+  const once = (flag: string): string => `\`rxraft found ${flag}\` once`
+  if (localData !== undefined) return once(`--data ${forShell(localData)}`)
+  if ([...peers.values()].some(nameAt)) return `${once('--replicas HOST:PORT')}, with the option \`listen\` of a founder`
+  return once(`--replicas ${forShell([...peers].map(([id, address]) => `${id}=${addressText(address)}`).join())}`)
+}
 
 const forShell = (word: string): string => (/^[\w.,:=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)

@@ -23,7 +23,7 @@ export interface AutopilotSettings {
   readonly clientPort?: number | undefined
   /** True: it bootstraps without `rxraft found`. */
   readonly mayFound: boolean
-  /** With `peers: 'local'`: its data directory, by which the command line finds it. */
+  /** For a replica without a port: its data directory, by which the command line finds it. */
   readonly localData?: string | undefined
   /** Default true. */
   readonly mayVote?: boolean | undefined

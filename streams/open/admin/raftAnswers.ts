@@ -1,6 +1,6 @@
 import { filter, firstValueFrom, map, merge, type Observable, type SchedulerLike, switchMap, takeUntil, timer } from 'rxjs'
 import { slackOfCall } from '../../../src/raft/lag.js'
-import { membersOf } from '../../../src/raft/state/configuration.js'
+import { nameAt } from '../../../src/raft/autopilot/byName.js'
 import { type WaitOptions, whenAborted } from '../../base/abort.js'
 import { iterate } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
@@ -51,8 +51,7 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
     await write(await replica.metrics())
     return done()
   },
-  Members: async () =>
-    (await behind(replica)) ?? done({ leader: replica.health().leader, ...jsonOfMembers(serverOf(replica).log.configuration) }),
+  Members: async () => (await behind(replica)) ?? done({ leader: replica.health().leader, ...listOf(replica) }),
   ChangeMembers: changingMembers(replica),
   Transfer: transferring(replica),
   Backup: backingUp(replica),
@@ -105,8 +104,14 @@ export const behind = async ({ raft, readIndex, health, scheduler }: Administere
 
 const serverOf = ({ raft }: Administered) => present(raft.state$)!
 
+/** The members, without the addresses that only stand for names, since the command line would call them. */
+const listOf = (replica: Administered) => {
+  const { joint, members } = jsonOfMembers(serverOf(replica).log.configuration)
+  return { joint, members: members.map((one) => (one.peerAddress && nameAt(one.peerAddress) ? { ...one, peerAddress: undefined } : one)) }
+}
+
 const addressesOf = (replica: Administered): Status['addresses'] =>
-  membersOf(serverOf(replica).log.configuration).flatMap(({ id, peerAddress: address }) => (address === undefined ? [] : [{ id, address }]))
+  listOf(replica).members.flatMap(({ id, peerAddress: address }) => (address === undefined ? [] : [{ id, address }]))
 
 /** Null at the leader. */
 const notLeading = (replica: Administered): Ending | null => {

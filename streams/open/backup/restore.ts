@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs'
-import { concat, lastValueFrom, type Observable, of } from 'rxjs'
+import { concat, concatMap, lastValueFrom, type Observable, of } from 'rxjs'
+import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js'
 import { snapshotRef } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
@@ -9,23 +10,25 @@ import { checkNames } from '../../../src/options/names.js'
 import { writeClusterRecord } from '../../raft/storage/disk/clusterFile.js'
 import { copyInto, type CopySource } from '../../raft/storage/copyInto.js'
 import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
-import type { OpenDisk } from '../../raft/storage/disk/diskStorage.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { nodeFileSystem } from '../../raft/storage/disk/fileSystem.js'
 import { newIdentity } from '../../raft/storage/disk/bootstrap.js'
 import { inMemory, type LargeBytes } from '../../raft/storage/disk/largeBytes.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
 import { randomHex } from '../../raft/storage/disk/randomHex.js'
+import { fillMap } from '../../raft/storage/map/replicaMap.js'
+import type { OpenStorage } from '../../raft/storage/storage.js'
 import { directoryIn, type ReplicaOptions } from '../options.js'
 import { BackupError, type BackupSummary, contentsIn, maxBackupBytes, summaryOf, tooLarge } from './format.js'
 
-/** The replica that gets a backup, and its directory, which must be missing or empty. */
-export type RestoreOptions = Pick<ReplicaOptions, 'id' | 'data'>
+/** The replica that gets a backup, and its directory or its own storage, which must be missing or empty. */
+export type RestoreOptions = Pick<ReplicaOptions, 'id' | 'data' | 'storage'>
 
 /**
  * Creates the data directory of one replica from a backup, which is a path, bytes or a stream. Open that replica as
  * always, and start the others with empty directories, so that they join it. Each call begins a new cluster, so restore
- * only one replica, and never in a start script. Rejects with `BackupError` or `InvalidOption`.
+ * only one replica, and never in a start script. With `storage`, it fills that in place of a directory. Rejects with
+ * `BackupError` or `InvalidOption`.
  *
  * @example
  * await restoreReplica('monday.backup', { id: 'n1', data: '/data' })
@@ -34,7 +37,7 @@ export const restoreReplica = async (
   backup: string | Uint8Array | AsyncIterable<Uint8Array>,
   options: RestoreOptions,
 ): Promise<BackupSummary> => {
-  checkNames(options, ['id', 'data'])
+  checkNames(options, ['id', 'data', 'storage'])
   directoryIn(options)
   return restoreFrom(inMemory(await bytesOf(backup)), options)
 }
@@ -50,22 +53,28 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fil
   const { id, data } = directoryIn(options)
   const contents = contentsIn(file)
   const { cluster, base, snapshot, entries, stateMachineVersion, clusterVersion: version = unnamedVersion } = contents
-  const identity = newIdentity({ id, clusterId: cluster })
   const configuration = { ...votersOnly([id]), version, ...(stateMachineVersion > 1 && { stateMachineVersion }) }
   const log = logFrom({ ...base, configuration }, entries)
   const source: CopySource = {
     recovered: { log, commitIndex: log.lastIndex, snapshot: base.index === 0 ? null : { ref: snapshotRef(1), size: snapshot.length } },
     snapshots: { read: (_ref, offset, maxBytes) => of(snapshot.subarray(offset, offset + maxBytes)) },
   }
-  const founding = { clusterId: `${cluster}-${randomHex(16)}`, founders: [{ id, incarnation: identity.incarnation }] }
-  const fill = (disk: OpenDisk): Observable<never> =>
+  const clusterId = `${cluster}-${randomHex(16)}`
+  const fill = (target: OpenStorage): Observable<ClusterRecord> =>
     concat(
-      copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, version, founding.clusterId)),
-      writeClusterRecord(data, { founding, expelled: [] }, fileSystem),
+      copyInto(target, source, configuration, [], termOfNewHistory(log.lastTerm, version, clusterId)),
+      of({ founding: { clusterId, founders: [{ id, incarnation: target.recovered.incarnation! }] }, expelled: [] }),
     )
-  await lastValueFrom(makeFilled(data, identity, configuration, fill, fileSystem)).catch((cause: unknown) => {
-    throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })
-  })
+  const fillDirectory = (path: string): Observable<unknown> => {
+    const withRecord = (disk: OpenStorage) => fill(disk).pipe(concatMap((record) => writeClusterRecord(path, record, fileSystem)))
+    return makeFilled(path, newIdentity({ id, clusterId: cluster }), configuration, withRecord, fileSystem)
+  }
+  const { storage } = options
+  await lastValueFrom(storage === undefined ? fillDirectory(data!) : fillMap(storage.database, { id, cluster }, configuration, fill)).catch(
+    (cause: unknown) => {
+      throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })
+    },
+  )
   return summaryOf(contents)
 }
 
