@@ -6,12 +6,12 @@ import type { Lists } from './lists.js'
 import type { MarbleCluster } from './options.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
-import { habitsIn, lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
+import { habitsIn, lengthOf, momentsOf, type Ruler, rulerIn, valueRow } from './row.js'
 import { playAtOnce, type Runs, withoutPauses } from './runs.js'
-import { isGiven, setupOf } from './setup.js'
+import { isGiven, isInput, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 import type { Failure } from './userProgram.js'
-import { answeredCommand, gotCommand, noAnswer, playWith, printFailure } from './userRun.js'
+import { answeredCommand, checkInputs, gotCommand, noAnswer, playWith, printFailure } from './userRun.js'
 import { checkWaitsUnderRule, hangsAmong, printWait, type Wait } from './waits.js'
 
 /** A scenario that was played. */
@@ -76,11 +76,14 @@ const noTime = 'no time passes, so nothing is checked: write a row such as `time
 const hangIn = (rows: ReadonlyArray<Row>, ruler: Ruler, waits: ReadonlyArray<Wait>): Wait | undefined =>
   hangsAmong(waits).find(({ stream, at }) => rows.some((row) => row.name === stream && at < runMs(ruler, [row])))
 
-function* clusterOutcome({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler): Runs<ScenarioOutcome> {
+function* clusterOutcome({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler, lists: Lists): Runs<ScenarioOutcome> {
+  // A rewritten diagram keeps the lists that its inputs use.
+  for (const { text } of rows.filter(isInput)) for (const letter of momentsOf(text, ruler.columnMs).values()) lists.given(letter)
   const timed = rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
   const setup = setupOf({ rows }, runMs(ruler, timed))
   if (setup.lengthMs === 0) throw new Error(noTime)
   const run = cluster && (yield* playWith(setup, cluster))
+  checkInputs(setup, run?.taken)
   const { happenings, failures } = run ?? { happenings: withoutPauses(play(setup)), failures: [] }
   const wait = run?.isAwaited === false ? (checkWaitsUnderRule(run.waitsUnderRule) ?? hangIn(timed, ruler, run.waits)) : undefined
   const checksNothing = rows.every(isGiven) && cluster?.never === undefined
@@ -115,7 +118,7 @@ export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<
     const { lists, legend, differences, errors } = comparison
     const { happenings, problem, resultOf } = isStreams(tested)
       ? yield* streamOutcome(scenario, tested, ruler, lists)
-      : yield* clusterOutcome(scenario, tested, ruler)
+      : yield* clusterOutcome(scenario, tested, ruler, lists)
     const compared = rows.filter(({ name }) => name !== 'where').map((row) => ({ ...row, text: comparison.compare(row, resultOf(row)) }))
     const lines = [
       ...(problem === undefined ? [] : [problem.message.replace(/^/gm, '  ')]),

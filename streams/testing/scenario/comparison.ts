@@ -1,7 +1,7 @@
 import { describeThrown } from '../../base/text/thrown.js'
 import type { Row } from './file.js'
 import { Legend, type Marbles } from './legend.js'
-import { Lists } from './lists.js'
+import { type Lists, listsIn } from './lists.js'
 import type { Result } from './results.js'
 import { extended, lengthOf, mislabelledAt, momentsOf, type Moments, type Ruler, rulerText, rowText } from './row.js'
 
@@ -18,7 +18,7 @@ export class Comparison {
     private readonly ruler: Ruler,
     values: Readonly<Record<string, unknown>> = {},
   ) {
-    this.lists = new Lists(rows.flatMap(({ name, text }) => (name === 'where' ? [text] : [])).join(', '))
+    this.lists = listsIn(rows)
     this.legend = new Legend(values, rows)
   }
 

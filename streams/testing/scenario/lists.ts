@@ -1,3 +1,5 @@
+import type { Row } from './file.js'
+
 /** Letters for several signs at one instant, in the order in which a scenario needs them. */
 const spare = [...Array.from('αβγδεζηθκλμνξπρστφχψω'), ...Array.from({ length: 240 }, (_, i) => String.fromCharCode(0x100 + i))]
 
@@ -39,3 +41,7 @@ export class Lists {
       .join(', ')
   }
 }
+
+/** The lists of all rows `where`. */
+export const listsIn = (rows: ReadonlyArray<Row>): Lists =>
+  new Lists(rows.flatMap(({ name, text }) => (name === 'where' ? [text] : [])).join(', '))

@@ -11,6 +11,7 @@ import type { Codec } from '../../raft/wire/codec.js'
 import type { SnapshotMachine } from '../simulate/workload.js'
 import { rowNames } from './results.js'
 import { isGiven } from './setup.js'
+import type { GivenRows } from './streams.js'
 
 /** A value of a row, with its server and its millisecond. */
 export interface RowValue<T = unknown> {
@@ -24,15 +25,18 @@ export type MergedRows<Rows> = { readonly [Name in keyof Rows]: Observable<RowVa
   readonly role: Observable<RowValue<Role['_tag'] | 'Crashed'>>
 }
 
+/** The rows of a diagram that are inputs of your own code. Every server that runs gets their values. */
+export type InputRows = Pick<GivenRows, 'hot'>
+
 // It is a type alias, because an interface would not fit the pattern of keys in the last signature of `marbles`.
 /** Your code on the servers of a diagram. `Rows` has the type of the values of each row. */
 export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> = {
   /**
    * A stream for each server: `job` gives the rows `n1 job`, `n2 job` and so on. A crash unsubscribes from it, and a
    * restart calls the function again. The timers of RxJS use the time of the diagram. `value$`, `readValue` and
-   * `outcomes` need a `scanMachine`.
+   * `outcomes` need a `scanMachine`. `hot('beats')` has the values of the diagram's row `beats`.
    */
-  readonly rows?: { readonly [Name in keyof Rows]: (server: ScanServer<C, S, R>) => Observable<Rows[Name]> }
+  readonly rows?: { readonly [Name in keyof Rows]: (server: ScanServer<C, S, R, C, never>, inputs: InputRows) => Observable<Rows[Name]> }
   /** A rule, as a stream of its violations: the test fails at its first value or error. */
   readonly never?: (rows: MergedRows<Rows>) => Observable<unknown>
   /** As for `createRaft`. Default, unless there is a `codec`: a `scanMachine` that keeps the last command. */

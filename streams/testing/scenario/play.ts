@@ -74,6 +74,12 @@ export function* play(
     const player = players.get(request.id)!
     scheduler.schedule(() => player.serverProcess.enter(() => ask(player, request)), request.at)
   }
+  for (const { at, row, sign } of setup.inputs)
+    for (const player of players.values()) {
+      // A server that is down misses a value, but must learn of the row's end.
+      const processNow = (): ServerProcess => (player.running === null ? noProcess : player.serverProcess)
+      scheduler.schedule(() => processNow().enter(() => player.program.hear?.(row, sign)), at)
+    }
   yield* stepsUntil(scheduler, lengthMs - 1)
   check(happenings)
   for (const server of servers) checkTimeouts(server, happenings)

@@ -23,6 +23,8 @@ export interface Program {
   reader(): () => unknown
   /** A client got this result. */
   answered(result: unknown): void
+  /** A value of an input of the test has come. */
+  hear?(row: string, sign: string): void
   /** The server is about to crash. */
   crash?(): void
 }

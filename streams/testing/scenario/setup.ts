@@ -3,6 +3,7 @@ import { figure2Settings } from '../../../src/raft/settings.js'
 import { defaultTuning, tuned, type Tuning } from '../../raft/server/options/options.js'
 import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
+import { type Lists, listsIn } from './lists.js'
 import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
 
 /** A log as a disk holds it at the start: the term of each entry, and the server's term. */
@@ -44,6 +45,13 @@ export interface Request {
   readonly sign: string
 }
 
+/** A value of a row that the test's own code reads. */
+export interface Input {
+  readonly at: number
+  readonly row: string
+  readonly sign: string
+}
+
 /** Everything that is given in a scenario of a cluster. */
 export interface Setup {
   readonly tuning: Tuning
@@ -53,6 +61,9 @@ export interface Setup {
   readonly delayMs: number
   readonly cuts: ReadonlyArray<Cut>
   readonly requests: ReadonlyArray<Request>
+  /** The names of the test's own rows, and their values. */
+  readonly inputRows: ReadonlyArray<string>
+  readonly inputs: ReadonlyArray<Input>
   readonly snapshotEvery: number | null
   readonly lengthMs: number
 }
@@ -82,13 +93,18 @@ const forms = {
   value: valueRow,
 }
 
+const hasForm = (name: string): boolean => Object.values(forms).some((form) => form.test(name))
+
+/** Any other single word names an input of the test, since each result names a server. */
+export const isInput = ({ name }: Pick<Row, 'name'>): boolean => /^(?!n\d+\b)[\p{L}\d_$-]+$/u.test(name) && !hasForm(name)
+
 /** True if a row gives something. Otherwise it shows a result. */
-export const isGiven = ({ name }: Pick<Row, 'name'>): boolean => Object.values(forms).some((form) => form.test(name))
+export const isGiven = (row: Pick<Row, 'name'>): boolean => hasForm(row.name) || isInput(row)
 
 /** With one space after its name, a given row would count as a result with a long name. */
 const mustHaveGap = (row: Row): void => {
   const words = row.name.split(' ')
-  const name = words.map((_, i) => words.slice(0, i).join(' ')).findLast((start) => isGiven({ name: start }))
+  const name = words.map((_, i) => words.slice(0, i).join(' ')).findLast(hasForm)
   if (name !== undefined && !isGiven(row)) throw new Error(`put two spaces after ${name} in the row ${row.name}`)
 }
 
@@ -134,10 +150,15 @@ export const setupOf = ({ rows }: Pick<Scenario, 'rows'>, lengthMs: number): Set
     delayMs: milliseconds(textOf('messages') ?? `${columnMs}ms`),
     cuts: rows.flatMap((row) => cutIn(row, columnMs)),
     requests: rows.flatMap((row) => requestsIn(row, columnMs)),
+    inputRows: rows.filter(isInput).map(({ name }) => name),
+    inputs: rows.filter(isInput).flatMap((row) => inputsIn(row, columnMs, listsIn(rows))),
     snapshotEvery: every === undefined ? null : count(every),
     lengthMs,
   }
 }
+
+const inputsIn = ({ name: row, text }: Row, columnMs: number, lists: Lists): ReadonlyArray<Input> =>
+  [...momentsOf(text, columnMs)].flatMap(([at, letter]) => Array.from(lists.signs(letter), (sign) => ({ at, row, sign })))
 
 const serversIn = ({ name }: Row): ReadonlyArray<NodeId> => (name.match(/\bn\d+\b/g) ?? []).map(nodeId)
 
@@ -150,7 +171,7 @@ const checkRow = (row: Row, rows: ReadonlyArray<Row>, ids: ReadonlyArray<NodeId>
   const link = linkIn(name)
   if (link !== null && link.from === link.to) throw new Error(`${name}: a server sends nothing to itself`)
   if (forms.request.test(name) && text === '') throw new Error(`${name}: write two spaces after the name, then when it is asked for`)
-  const countsOnce = forms.server.test(name) || forms.cluster.test(name)
+  const countsOnce = forms.server.test(name) || forms.cluster.test(name) || isInput(row)
   if (countsOnce && rows.find((other) => other.name === name) !== row) throw new Error(`${name}: this row is there twice`)
 }
 

@@ -101,7 +101,7 @@ const schedule = (
   }
   const play = (name: string, to: Subject<unknown>): void => {
     for (const [at, letter] of momentsOf(text(name)!, columnMs))
-      scheduler.schedule(() => Array.from(signs(letter), (sign) => emit(to, sign, values)), at)
+      scheduler.schedule(() => Array.from(signs(letter), (sign) => emitSign(to, sign, values)), at)
   }
   const given = <T>(name: string, source: () => Observable<unknown>): Observable<T> => {
     if (text(name) === undefined) throw new Error(`there is no row ${name}: write one`)
@@ -138,7 +138,8 @@ const schedule = (
   }
 }
 
-const emit = (to: Subject<unknown>, sign: string, values: Readonly<Record<string, unknown>>): void => {
+/** Emits what a sign of a given row stands for. */
+export const emitSign = (to: Subject<unknown>, sign: string, values: Readonly<Record<string, unknown>>): void => {
   if (sign === '|') to.complete()
   else if (sign === '#') to.error(new Error('#'))
   else to.next(Object.hasOwn(values, sign) ? values[sign] : sign)

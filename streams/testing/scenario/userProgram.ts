@@ -1,4 +1,4 @@
-import { isObservable, map, type Observable, Subscription } from 'rxjs'
+import { isObservable, map, type Observable, Subject, Subscription } from 'rxjs'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -7,6 +7,7 @@ import type { Seen } from './happening.js'
 import { type Marble, marbleOf } from './legend.js'
 import type { MarbleCluster } from './options.js'
 import type { Program, ServerParts } from './player.js'
+import { emitSign } from './streams.js'
 import { createUserServer, type UserServer } from './userServer.js'
 
 /** What went wrong in the code of a test. */
@@ -24,6 +25,8 @@ export interface Reports {
   readonly next: (row: string, id: NodeId, value: unknown) => void
   /** The same stream, whose promises are watched. */
   readonly watch: (row: string, id: NodeId, row$: Observable<unknown>) => Observable<unknown>
+  /** Its code has asked for this input. */
+  readonly takes: (input: string) => void
   readonly fail: (failure: Omit<Failure, 'at'>) => void
 }
 
@@ -31,12 +34,16 @@ export interface Reports {
 export class UserProgram implements Program {
   private server: UserServer | null = null
   private run = new Subscription()
+  private readonly inputs: ReadonlyMap<string, Subject<unknown>>
 
   constructor(
     private readonly options: MarbleCluster,
     private readonly emit: (seen: Seen) => void,
     private readonly reports: Reports,
-  ) {}
+    inputRows: ReadonlyArray<string>,
+  ) {
+    this.inputs = new Map(inputRows.map((row) => [row, new Subject()]))
+  }
 
   createServer(parts: ServerParts, everyEntries: number | null): Raft<unknown> {
     const { rows = {} } = this.options
@@ -44,8 +51,20 @@ export class UserProgram implements Program {
     this.server = server
     this.run = new Subscription()
     this.watch(server)
-    for (const [row, streamOf] of Object.entries(rows)) this.subscribe(row, server.id, streamOf(server))
+    for (const [row, streamOf] of Object.entries(rows)) this.subscribe(row, server.id, streamOf(server, { hot: this.hot }))
     return server
+  }
+
+  hear(row: string, sign: string): void {
+    const { commands, values } = this.options
+    emitSign(this.inputs.get(row)!, sign, { ...values, ...commands })
+  }
+
+  private readonly hot = <T>(row: string): Observable<T> => {
+    const input$ = this.inputs.get(row)
+    if (input$ === undefined) throw new Error(`there is no input ${row}: write a row with that one word as its name`)
+    this.reports.takes(row)
+    return input$.asObservable() as Observable<T>
   }
 
   commandOf(sign: string): unknown {

@@ -24,6 +24,10 @@ export interface UserRun {
   readonly failures: ReadonlyArray<Failure>
   /** The rows that had a value. */
   readonly emitted: ReadonlySet<string>
+  /** The rows that the rule reads. */
+  readonly read: ReadonlySet<string>
+  /** The inputs for which the rows have asked. */
+  readonly taken: ReadonlySet<string>
   /** The promises for which the rows have waited. */
   readonly waits: ReadonlyArray<Wait>
   /** The waits of the rows that the rule reads. */
@@ -53,6 +57,7 @@ interface Runtime extends Pick<UserRun, 'isAwaited'> {
 function* stepsOf(setup: Setup, options: MarbleCluster, { scheduler, promises, spawn, isAwaited }: Runtime): Steps<UserRun> {
   const failures: Failure[] = []
   const emitted = new Set<string>()
+  const taken = new Set<string>()
   const merged = new Map(['role', ...Object.keys(options.rows ?? {})].map((row) => [row, new Subject<RowValue>()]))
   const ofRule = spawn('the rule') // Its timers must outlive the server whose value has started them.
   const reports: Reports = {
@@ -61,13 +66,14 @@ function* stepsOf(setup: Setup, options: MarbleCluster, { scheduler, promises, s
       ofRule.enter(() => merged.get(row)!.next({ id, at: scheduler.now(), value }))
     },
     watch: (row, id, row$) => promises.watch(`${id} ${row}`, row$),
+    takes: (input) => void taken.add(input),
     fail: (failure) => void failures.push({ ...failure, at: scheduler.now() }),
   }
   const read = new Set<string>()
   const rows = Object.fromEntries([...merged].map(([row, row$]) => [row, row$.pipe(tap({ subscribe: () => read.add(row) }))]))
   const lifetime = new Subscription()
   const programOf = (emit: (seen: Seen) => void): UserProgram => {
-    const program = new UserProgram(options, emit, reports)
+    const program = new UserProgram(options, emit, reports, setup.inputRows)
     lifetime.add(program)
     return program
   }
@@ -82,7 +88,7 @@ function* stepsOf(setup: Setup, options: MarbleCluster, { scheduler, promises, s
     if ([...promises.open].some(({ stream }) => stream === 'never'))
       throw new InvalidOption('never', 'still waits for a promise at the end of the run: let it judge without a delay')
     const waits = [...promises.waits].filter(({ stream }) => stream !== 'never')
-    return { happenings, failures, emitted, waits, waitsUnderRule: waits.filter((wait) => read.has(rowOf(wait))), isAwaited }
+    return { happenings, failures, emitted, read, taken, waits, waitsUnderRule: waits.filter((wait) => read.has(rowOf(wait))), isAwaited }
   } finally {
     lifetime.unsubscribe()
   }
@@ -123,3 +129,9 @@ const hasAppliedCommand = ({ log, lastApplied }: Server): boolean =>
   [...log].slice(0, Math.max(0, lastApplied - log.base.index)).some(({ kind }) => kind === 'command')
 
 export const noAnswer = 'The state machine has answered no command. If it is async, it needs marblesAsync or searchMarblesAsync.'
+
+/** Throws for an input that no code has asked for. It may be the misspelt name of another row. */
+export const checkInputs = ({ inputRows }: Setup, taken: ReadonlySet<string> = new Set()): void => {
+  const unread = inputRows.find((row) => !taken.has(row))
+  if (unread !== undefined) throw new Error(`there is no row ${unread}, and no function of the option \`rows\` calls hot('${unread}')`)
+}

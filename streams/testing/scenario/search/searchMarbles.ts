@@ -10,7 +10,7 @@ import { resultOf } from '../results.js'
 import { rulerIn } from '../row.js'
 import { playAtOnce, type Runs } from '../runs.js'
 import { isGiven, setupOf } from '../setup.js'
-import { answeredCommand, gotCommand, noAnswer, playWith, printFailure, type UserRun } from '../userRun.js'
+import { answeredCommand, checkInputs, gotCommand, noAnswer, playWith, printFailure, type UserRun } from '../userRun.js'
 import { checkWaitsUnderRule, hangsAmong, printWait, rowOf, type Wait } from '../waits.js'
 import { printCounterexample } from './counterexample.js'
 import { drawPlan, type MarbleFault, marbleFaults, type Plan, rowsOfPlan, type Space } from './plan.js'
@@ -38,8 +38,8 @@ const maxColumns = 2_000
 /**
  * Tries to break the rule `never` with seeded election timeouts, partitions, crashes and commands. If a run breaks it,
  * or a row or a state machine fails, it shrinks that run and throws it as a diagram for `marbles`. Otherwise it returns
- * the number of runs. It also throws if a row had no value in any run, or hangs at a promise, which needs
- * `searchMarblesAsync`. `text` has the rows that all runs share.
+ * the number of runs. It also throws if the rule reads a row that had no value in any run, or if a row hangs at a
+ * promise, which needs `searchMarblesAsync`. `text` has the rows that all runs share.
  *
  * @example
  * // No server votes in term 0.
@@ -69,6 +69,9 @@ export function* search(text: string, options: MarbleSearch, { isAwaited }: Pick
     playWith(setupOf({ rows: [...rows, ...rowsOfPlan(plan, lengthMs / space.columnMs)] }, untilMs), watched)
   const random = seeded(seed)
   const silent = new Set(Object.keys(options.rows ?? {}))
+  /** The rows that must emit: the rule reads them, or their promises cannot resolve. Any other may only run a job. */
+  const needed = new Set<string>()
+  const takenInputs = new Set<string>()
   const waits = new Map<string, Wait>() // It keeps one wait of each kind.
   let hadLeader = false
   let hadCommand = false
@@ -76,9 +79,11 @@ export function* search(text: string, options: MarbleSearch, { isAwaited }: Pick
 
   for (let count = 1; count <= runs; count++) {
     const plan = drawPlan(random, space).filter(({ row }) => !rows.some(({ name }) => name === row))
-    const { failures, emitted, happenings, waitsUnderRule } = yield* run(plan)
+    const { failures, emitted, read, taken, happenings, waits: allWaits, waitsUnderRule } = yield* run(plan)
     for (const wait of waitsUnderRule) waits.set(`${wait.stream} ${wait.depth} ${wait.status}`, wait)
     for (const row of emitted) silent.delete(row)
+    for (const row of [...read, ...(isAwaited ? [] : hangsAmong(allWaits).map(rowOf))]) needed.add(row)
+    for (const input of taken) takenInputs.add(input)
     hadLeader ||= happenings.some((h) => h._tag === 'Stepped' && h.step.after.role._tag === 'Leader')
     hadCommand ||= gotCommand(happenings)
     hadAnswer ||= hadCommand && answeredCommand(happenings)
@@ -90,6 +95,7 @@ export function* search(text: string, options: MarbleSearch, { isAwaited }: Pick
     const message = `${printFailure(shrunk.failure)}\nFound in run ${count} of seed ${seed}, and shrunk. ${advice}`
     throw new Error(`${message}\n\n${yield* printCounterexample(rows, shrunk, space, options, call)}`, cause === undefined ? {} : { cause })
   }
+  checkInputs(space.setup, takenInputs)
   const unchecked = `in ${runs} runs of ${lengthMs} ms, so the rule was not checked. Give the runs more time, with a row such as \`column  50ms\`.`
   if (!hadLeader) throw new Error(`No server led ${unchecked}`)
   if (hadCommand && !hadAnswer) throw new Error(noAnswer)
@@ -101,7 +107,8 @@ export function* search(text: string, options: MarbleSearch, { isAwaited }: Pick
   if (hang !== undefined && !isAwaited) throw new Error(printWait(hang))
   if (hang !== undefined)
     throw new Error(`No promise of the row ${rowOf(hang)} settled ${unchecked} Replace work that began outside the row with a fake.`)
-  if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} Code with promises needs searchMarblesAsync.`)
+  const mute = [...silent].find((row) => needed.has(row))
+  if (mute !== undefined) throw new Error(`The row ${mute} never emitted ${unchecked} Code with promises needs searchMarblesAsync.`)
   return { runs }
 }
 
