@@ -68,6 +68,13 @@ from_debian() {
   { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends "$2"; } > "$scratch/apt" 2>&1 || { cat "$scratch/apt" && exit 1; }
 }
 
+# Unpacks a package of Debian into a folder of that name in $scratch.
+unpack_debian() {
+  local apt=(apt-get -qq -o "Dir::State::lists=$scratch/lists" -o "Dir::Cache=$scratch/lists" -o APT::Sandbox::User=root)
+  mkdir -p "$scratch/lists/partial"
+  (cd "$scratch" && "${apt[@]}" update && "${apt[@]}" download "$1" && dpkg -x "$1"_*.deb "$1")
+}
+
 count_cores() { node -p 'Math.min(os.availableParallelism(), 8)'; }
 
 # The Node that users have.

@@ -48,6 +48,11 @@ const harnesses = {
   'mutation-score': { file: 'test/harnesses/mutationScore/main.ts', does: 'counts the small changes of the source that tests detect' },
   mutations: { file: 'test/harnesses/mutations/main.ts', does: 'puts known mistakes back, and reports which check sees each' },
   'old-archive': { file: 'test/harnesses/oldArchive/main.ts', needsBuild, does: 'lets three replicas expire a day of a large archive' },
+  'own-sinks': {
+    file: 'test/harnesses/ownSinks/main.ts',
+    needsBuild,
+    does: 'runs examples/own-sinks on a real NATS server and a real PostgreSQL',
+  },
   package: { file: 'tools/checkPackage.js', needsBuild, does: 'uses the packed package in every supported way' },
   pages: { file: 'test/harnesses/pages.ts', does: 'runs pages over real sockets' },
   'record-alerts': { file: 'test/harnesses/alerts/main.ts', needsBuild, does: 'records outages for the tests of the alert rules' },
