@@ -5,9 +5,12 @@ import { tabsNetwork } from './example.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 
-it('the page shows test/testing/conformance/example.ts', () => {
-  const blocks = [...read('docs/writing-a-sink.md').matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code)
-  expect(blocks).toContain(read('test/testing/conformance/example.ts'))
+it.each([
+  ['docs/sinks-reference.md', 'test/testing/conformance/example.ts'],
+  ['docs/writing-a-sink.md', 'examples/own-sinks/natsNetwork.ts'],
+])('%s shows %s', (page, file) => {
+  const blocks = [...read(page).matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code)
+  expect(blocks).toContain(read(file))
 })
 
 describe('the network on the page', () => {
