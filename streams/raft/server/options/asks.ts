@@ -2,10 +2,11 @@ import { catchError, defer, EMPTY, filter, Observable, type ObservableInput, typ
 import type { Answer, Ask } from '../../../../src/raft/askMessages.js'
 import { type MessageSeq, messageSeq, type NodeId } from '../../../../src/raft/ids.js'
 import type { Message } from '../../../../src/raft/messages.js'
-import { type Member, memberOf, stateMachineVersionOf } from '../../../../src/raft/state/configuration.js'
-import { lastRunOf, type Run } from '../../../../src/raft/state/runs.js'
+import { memberOf, stateMachineVersionOf } from '../../../../src/raft/state/configuration.js'
+import { lastRunOf } from '../../../../src/raft/state/runs.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import type { Arrived, Protocol } from '../../loop/router.js'
+import type { Received } from '../../network/inbound.js'
 import { isBytes } from '../../../../src/options/kind.js'
 import { Hot } from '../../../base/rx/hotInternals.js'
 
@@ -40,8 +41,11 @@ export class Asks implements Protocol {
   /** Questions and answers to send. */
   readonly message$ = new Hot<Message>()
   readonly #waiting = new Map<MessageSeq, Waiting>()
-  /** The runs of learners whose data directory the configuration does not name yet. The core keeps none of these. */
-  readonly #unnamed = new WeakMap<Member, Run | null | undefined>()
+  /**
+   * The last answers of learners whose data directory the configuration did not name yet. The core keeps their runs
+   * only from their next message on.
+   */
+  #unnamed: ReadonlyArray<Received> = []
   #asked = 0
   #last = 0
 
@@ -73,15 +77,17 @@ export class Asks implements Protocol {
   }
 
   readonly watch = (arrived: Arrived): void => {
-    if (arrived._tag === 'Received' && arrived.message._tag === 'AppendEntriesReply') this.#hear(arrived.message.from, arrived.run)
+    if (arrived._tag === 'Received' && arrived.message._tag === 'AppendEntriesReply') this.#hear(arrived)
     if (arrived._tag === 'Unreachable')
       for (const { to, subscriber } of [...this.#waiting.values()]) if (to === arrived.peer) subscriber.complete()
   }
 
-  #hear(from: NodeId, run: Run | null | undefined): void {
-    const server = this.options.server()
-    const member = server && memberOf(server.log.configuration, from)
-    if (member?.incarnation === null) this.#unnamed.set(member, run)
+  #hear(received: Received): void {
+    const configuration = this.options.server()?.log.configuration
+    const { from } = received.message
+    if (configuration === undefined || memberOf(configuration, from)?.incarnation !== null) return
+    const isKept = ({ message }: Received): boolean => message.from !== from && memberOf(configuration, message.from) !== undefined
+    this.#unnamed = [...this.#unnamed.filter(isKept), received]
   }
 
   /**
@@ -90,7 +96,8 @@ export class Asks implements Protocol {
    */
   #answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
     const member = memberOf(log.configuration, to)
-    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.#unnamed.get(member))
+    const isOfMember = (one: Received): boolean => one.message.from === to && (member?.incarnation ?? one.incarnation) === one.incarnation
+    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.#unnamed.find(isOfMember)?.run)
     // Followers do not hear each other. So the run may be unknown, or one from before an upgrade.
     const isOutdated = (run?.stateMachineVersion ?? 1) < stateMachineVersionOf(log.configuration)
     return incarnation === null || run?.answers === true || (this.options.isOfHost && isOutdated)
