@@ -137,8 +137,10 @@ const costOf = (shape: Shape, kit: Kit | null, count: number): Cost => {
   const send = (commands: ReadonlyArray<number>): number => {
     let open = commands.length
     for (const command of commands) server.propose(command).subscribe(({ _tag }) => _tag === 'Applied' && open--)
-    for (const end = scheduler.now() + 60_000; open > 0; scheduler.runUntil(scheduler.now() + 1))
+    for (const end = scheduler.now() + 60_000; open > 0;) {
       if (scheduler.now() > end) throw new Error('The scan has not applied its commands.')
+      scheduler.runUntil(scheduler.now() + 1)
+    }
     return commands.length
   }
   server.start()

@@ -243,8 +243,10 @@ const formerMajority = (seed: number): string | null => {
 }
 
 const raiseTerm = (storage: Storage, currentTerm: number): void => {
-  const raise = ({ recovered: { log, commitIndex }, write }: OpenStorage) =>
-    write([persist(1, { hardState: { currentTerm, votedFor: null } as never, firstIndex: log.lastIndex + 1, commitIndex })])
+  const raise = (open: OpenStorage) => {
+    const { log, commitIndex } = open.recovered
+    return open.write([persist(1, { hardState: { currentTerm, votedFor: null } as never, firstIndex: log.lastIndex + 1, commitIndex })])
+  }
   from(storage.open()).pipe(take(1), mergeMap(raise)).subscribe()
 }
 

@@ -4,7 +4,7 @@ import { Moved } from './moved.js'
 /**
  * I10: lastApplied ≤ applyingIndex ≤ commitIndex ≤ lastIndex: the state machine answers only for commands that it
  * received, and receives only committed ones. A snapshot covers only commands that the state machine received, except a
- * leader's snapshot, which replaces the whole log (§7).
+ * leader's snapshot, which replaces the whole log (§7). A server in doubt keeps the entries after that snapshot.
  *
  * @example
  * server.inspect$.pipe(checking(inOrder)).subscribe(({ message }) => alarm(message))
@@ -16,7 +16,7 @@ export const inOrder: CheckOf = () => ({
   see: ({ before, after: { id, log, lastApplied, applyingIndex, commitIndex } }) => {
     const { base, lastIndex } = log
     const inOrder = lastApplied <= applyingIndex && applyingIndex <= commitIndex && commitIndex <= lastIndex && base.index <= commitIndex
-    const ownSnapshot = base === before.log.base || base.index === lastIndex || base.index <= applyingIndex
+    const ownSnapshot = base === before.log.base || base.index === lastIndex || before.isInDoubt === true || base.index <= applyingIndex
     return inOrder && ownSnapshot ? null : `${id}: ${[base.index, lastApplied, applyingIndex, commitIndex, lastIndex].join(' ')}`
   },
 })

@@ -12,7 +12,6 @@ import {
   follower,
   heartbeatDue,
   leader,
-  n1,
   n2,
   n3,
   on,

@@ -16,7 +16,7 @@ it.each([
   ['is behind its source', ofClock + 1_000, now],
   ['is before 2026', 9_000, 0],
   ['is absurd', 9_000, Date.UTC(2200, 0, 1)],
-])('it leaps by 2³⁰ if the clock %s', (_, last, wallMs) => {
+])('the term leaps by 2³⁰ if the clock %s', (_, last, wallMs) => {
   const leaps = ['a', 'b'].map((name) => termOfNewHistory(term(last), 9, name, wallMs) - last)
   expect([leaps.map((leap) => Math.floor(leap / 2 ** 30)), leaps[0] === leaps[1]]).toEqual([[1, 1], false])
 })

@@ -1,4 +1,4 @@
-import { concat, defer, exhaustMap, ignoreElements, type Observable, of, takeWhile, tap, timer } from 'rxjs'
+import { concat, defer, exhaustMap, ignoreElements, map, type Observable, of, takeWhile, tap, timer } from 'rxjs'
 import { holdProtocol, holdsProposals } from '../../../../src/raft/beside/holding.js'
 import {
   type Answer,
@@ -52,7 +52,8 @@ export const leavingGently: LeavingOf = (context) => {
     resign: (change) => inTurn({ _tag: 'Resign', change }, () => of(change)),
     afterRefusal: (transfer) =>
       timer(tuning.heartbeatMs, tuning.electionTimeoutMs.max, scheduler).pipe(
-        takeWhile(() => isSo(owesHandOver)),
+        map(() => isSo(owesHandOver)),
+        takeWhile((owes) => owes),
         exhaustMap(() => transfer(null)),
         ignoreElements(),
       ),
