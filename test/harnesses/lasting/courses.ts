@@ -26,11 +26,16 @@ export interface Findings {
 
 export type Course = (stage: Stage) => Promise<Findings>
 
-/** Each step of a take-over waits for the long turns. */
+const takeOverMs = 20_000
+
+/**
+ * Each step of a take-over waits for the long turns. A late hand-over may give the lead to a thin replica, and only
+ * then can its take-over begin.
+ */
 const restsAfterMs = (scene: Scene): number =>
   Math.max(
     settleMs + (holdersOfLead(scene) > 0 ? 4 * slownessMs(scene) : 0),
-    ...scene.faults.map(({ condition }) => condition.settlesInMs ?? 0),
+    ...scene.faults.map(({ condition }) => (condition.settlesInMs ?? 0) + (holdersOfLead(scene) > 0 ? takeOverMs : 0)),
   )
 
 export const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance }) => failureTolerance > 0)
