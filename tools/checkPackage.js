@@ -204,7 +204,7 @@ const using = {
       if (printed !== 'on disk\n') throw new Error(`With ${node} it has: ${printed}`)
     }
   },
-  'the tests on docs/composing.md and docs/testing.md pass': async () => {
+  'the tests on docs/composing.md and the two pages on testing pass': async () => {
     const files = tests.map((program, i) => {
       write(`testing${i}.test.mjs`, program)
       return `testing${i}.test.mjs`

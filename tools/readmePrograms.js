@@ -20,7 +20,7 @@ export const [cluster] = blocksIn(composing, 'js')
 /** The program that runs as three processes with disks. */
 export const likes = blocksIn(tutorial, 'js').find(isDurable)
 
-export const tests = blocksIn(composing + read('docs/testing.md'), 'js').filter(isTest)
+export const tests = blocksIn(composing + read('docs/testing.md') + read('docs/testing-a-store.md'), 'js').filter(isTest)
 
 const scriptWith = (text) => blocksIn(readme, 'sh').find((script) => script.includes(text))
 /** The comments of a script's lines that match say what they print. */
