@@ -1,9 +1,8 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
 import type { MessageSeq, NodeId } from '../ids.js'
-import { slackOfCall } from '../lag.js'
 import type { ReadIndexReply } from '../messages.js'
-import { maxReadStallMs, type Question } from '../state/reads.js'
+import { maxReadStallMs, type Question, stallAfter } from '../state/reads.js'
 import type { Follower } from '../state/role.js'
 import type { ServerDraft } from '../state/server.js'
 import { nextMessage, refuseRead } from './shared.js'
@@ -42,13 +41,13 @@ export const askAgain = (server: ServerDraft, at: number): Decisions => {
   const { role, settings } = server
   if (role._tag !== 'Follower' || role.question === undefined || role.leader === null) return []
   if (at - role.question.askedAt <= settings.electionTimeoutMs.min) return []
-  const { askedAt, firstAskedAt = askedAt } = role.question
-  if (at - firstAskedAt > maxReadStallMs + slackOfCall(server)) {
+  const stalledMs = stallAfter(role.question.stalledMs ?? 0, at - role.question.askedAt)
+  if (stalledMs > maxReadStallMs) {
     server.role = withQuestions(role, [])
     return refuseQuestions(questionsOf(role), role.leader)
   }
   const seq = settings.tolerateSlowness === true ? role.question.seq : nextMessage(server)
-  const repeated: Question = { ...role.question, seq, askedAt: at, firstAskedAt }
+  const repeated: Question = { ...role.question, seq, askedAt: at, stalledMs }
   server.role = role.asking(repeated)
   return [sendQuestion(server, role.leader, seq)]
 }

@@ -25,8 +25,8 @@ export interface Question {
   readonly seq: MessageSeq
   /** When it was sent, in milliseconds of this server's clock. */
   readonly askedAt: number
-  /** When it was first sent, if it has been repeated. */
-  readonly firstAskedAt?: number
+  /** The time for which the leader had ignored it by then, if it has been repeated. */
+  readonly stalledMs?: number
   /** With `fastReads`, the newest question holds the older ones that have no answer yet, oldest first. */
   readonly earlier?: ReadonlyArray<Question>
 }
@@ -36,6 +36,9 @@ export interface Question {
  * refused if it gets no further for this time.
  */
 export const maxReadStallMs = 30_000
+
+/** A slow command may block the leader or this server for longer than that. So no single gap makes a stall. */
+export const stallAfter = (stalledMs: number, gapMs: number): number => stalledMs + Math.min(gapMs, maxReadStallMs / 10)
 
 /** The most requests for the readers of one server that are in flight together. A further one is `Overloaded`. */
 export const maxReadRounds = ({ fastReads }: Settings): number => (fastReads === true ? 8 : 1)

@@ -3,10 +3,9 @@ import type { EffectOf } from '../../../src/raft/effect.js'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
-import { slackOfCall } from '../../../src/raft/lag.js'
 import { nextRoundInMs, type RoundTrips, withRoundTrip } from '../../../src/raft/readPace.js'
 import { leaseIndex } from '../../../src/raft/rules/leases.js'
-import { maxReadStallMs } from '../../../src/raft/state/reads.js'
+import { maxReadStallMs, stallAfter } from '../../../src/raft/state/reads.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
@@ -130,8 +129,8 @@ class Readers {
   #roundTrips: RoundTrips = []
   /** The confirmed readers, in the order of their indexes. */
   #confirmed: Confirmed[] = []
-  /** When the first of them was confirmed, or when this server has last got entries or a part of a snapshot. */
-  #movedAt = 0
+  /** By the time `at`, they had waited for `ms` without new entries or a part of a snapshot. */
+  #stall = { ms: 0, at: 0 }
   #requests = 0
   #pending = 0
   readonly #ended = { answered: 0, refused: 0 }
@@ -193,7 +192,7 @@ class Readers {
   /** Answers the readers now, or as soon as the state machine has applied enough. */
   #confirm(batch: Batch, index: LogIndex): void {
     if (this.#server !== null && index <= this.#server.lastApplied) this.#answer(batch, index)
-    else if (this.#confirmed.push({ index, batch }) === 1) this.#movedAt = this.options.scheduler.now()
+    else if (this.#confirmed.push({ index, batch }) === 1) this.#stall = { ms: 0, at: this.options.scheduler.now() }
   }
 
   counts(): ReadCounts {
@@ -236,8 +235,9 @@ class Readers {
   /** A slow state machine is no stall: it has all entries that the first reader needs. */
   #refuseIfStalled(before: Server, now: Server): void {
     const at = this.options.scheduler.now()
-    if (now.log !== before.log || now.snapshots !== before.snapshots || this.#confirmed[0]!.index <= now.commitIndex) this.#movedAt = at
-    else if (at - this.#movedAt > maxReadStallMs + slackOfCall(now)) this.#dropConfirmed({ _tag: 'NotLeader', leader: leaderOf(now) })
+    const hasMoved = now.log !== before.log || now.snapshots !== before.snapshots || this.#confirmed[0]!.index <= now.commitIndex
+    this.#stall = { ms: hasMoved ? 0 : stallAfter(this.#stall.ms, at - this.#stall.at), at }
+    if (this.#stall.ms > maxReadStallMs) this.#dropConfirmed({ _tag: 'NotLeader', leader: leaderOf(now) })
   }
 
   #onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
