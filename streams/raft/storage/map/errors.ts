@@ -1,5 +1,23 @@
+import { catchError, type MonoTypeOperatorFunction } from 'rxjs'
 import { messageOf } from '../../../../src/thrown.js'
+import { isStorageError } from '../records/errors.js'
+import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
+
+const tags: Readonly<Record<StorageError['_tag'], null>> = {
+  NotBootstrapped: null,
+  WrongIdentity: null,
+  Locked: null,
+  Unreadable: null,
+  Corrupt: null,
+  Unsupported: null,
+  StorageFull: null,
+  StorageFailed: null,
+}
+
+/** A map may throw a `StorageError`. The errors of its driver may have tags too, which are no reasons of a server. */
+export const failingAs = <A>(failure: (error: unknown) => StorageError): MonoTypeOperatorFunction<A> =>
+  catchError((error: unknown) => refuse(isStorageError(error) && Object.hasOwn(tags, error._tag) ? error : failure(error)))
 
 export const unreadable =
   (name: string) =>
@@ -17,7 +35,7 @@ export const unwritten =
 
 export const takenOver = (name: string): StorageError => ({
   _tag: 'Locked',
-  message: `The database ${name} no longer has the run of this server: another process has opened it, or it was emptied or restored. Run one process on each database.`,
+  message: `The database ${name} no longer has the run of this server: another process has opened it, or it was emptied or restored. Run one process on each database. To empty one, also set its run to ''.`,
 })
 
 export const wrongIdentity = (message: string): StorageError => ({ _tag: 'WrongIdentity', message })

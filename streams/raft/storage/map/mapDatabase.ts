@@ -22,7 +22,7 @@ import { type Awaitable, awaited } from '../../../base/rx/awaited.js'
 import type { RecordWrite } from '../records/records.js'
 import { recordsStorage } from '../records/recordsStorage.js'
 import type { Storage } from '../storage.js'
-import { unreadable, unwritten } from './errors.js'
+import { failingAs, unreadable, unwritten } from './errors.js'
 import { MapRecords } from './mapRecords.js'
 import type { OrderedMap } from './orderedMap.js'
 import { withShortPieces } from './shortPieces.js'
@@ -75,7 +75,7 @@ export class MapDatabase {
       subscriber.next(records)
     }
     awaited(this.open)
-      .pipe(take(1), concatMap(checkedMap))
+      .pipe(take(1), concatMap(checkedMap), failingAs(unreadable(this.name)))
       .subscribe({ next: opened, error: (error: unknown) => subscriber.error(error) })
   })
 

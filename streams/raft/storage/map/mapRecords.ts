@@ -1,17 +1,17 @@
 import * as t from 'io-ts'
-import { catchError, concat, concatMap, defer, EMPTY, from, ignoreElements, last, map, type Observable, of, tap, toArray } from 'rxjs'
+import { concat, concatMap, defer, EMPTY, from, ignoreElements, last, map, type Observable, of, tap, toArray } from 'rxjs'
 import { isBytes, isObject, shown } from '../../../../src/options/kind.js'
 import { byCodeUnit } from '../../../../src/raft/ids.js'
 import { type Awaitable, awaited } from '../../../base/rx/awaited.js'
 import { serialQueues } from '../disk/serialQueue.js'
-import { damagedIn, isStorageError } from '../records/errors.js'
+import { damagedIn } from '../records/errors.js'
 import { putJson, unsealJson } from '../records/record.js'
 import type { Range, Records, RecordWrite } from '../records/records.js'
 import { drawnName } from '../records/recordsStorage.js'
 import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
 import { batchOf, keyInMap, rangeInMap } from './batch.js'
-import { takenOver, unreadable, unwritten } from './errors.js'
+import { failingAs, takenOver, unreadable, unwritten } from './errors.js'
 import type { KeyRange, MapRow, OrderedMap } from './orderedMap.js'
 
 /*
@@ -109,11 +109,7 @@ export class MapRecords implements Records {
 
   private call<A, B>(act: () => Awaitable<A>, failure: (name: string) => (error: unknown) => StorageError, check: (result: A) => B) {
     if (this.isClosed) return refuse(failure(this.name)('it is closed'))
-    return awaited(act).pipe(
-      last(),
-      map(check),
-      catchError((error: unknown) => refuse(isStorageError(error) ? error : failure(this.name)(error))),
-    )
+    return awaited(act).pipe(last(), map(check), failingAs(failure(this.name)))
   }
 }
 

@@ -2,7 +2,7 @@ import type { Awaitable } from '../../../base/rx/awaited.js'
 
 /**
  * A place for bytes in the order of their keys, such as a table of a database. Keys have at most 64 of the characters
- * `a-z0-9`, which every collation orders alike. Beside its rows, the map keeps one text, its run, which is `''` at
+ * `a-z0-9`, which the usual collations order alike. Beside its rows, the map keeps one text, its run, which is `''` at
  * first. The library makes one call at a time, and an error of a call stops the server.
  */
 export interface OrderedMap {
@@ -13,7 +13,7 @@ export interface OrderedMap {
    * map's run is not `expectedRun` in that transaction, it changes nothing and returns false.
    */
   commit(batch: MapBatch): Awaitable<boolean>
-  /** Releases the connection. If the server was killed, a call may still be in flight. */
+  /** Releases the connection. A call may still be in flight. */
   close(): Awaitable<unknown>
 }
 

@@ -119,7 +119,7 @@ describe('the earlier writer', () => {
   })
 })
 
-it('keys have only small letters and digits, which every collation orders alike', async () => {
+it('keys have only small letters and digits, which the usual collations order alike', async () => {
   const keys = new Set<string>()
   const database = new MemoryMap()
   const commit: OrderedMap['commit'] = (batch) => {
@@ -160,6 +160,16 @@ describe('a mistake of the map gets a sentence', () => {
       open: () => ({ ...database.open(), ...wrong }) as OrderedMap,
     })
     await expect(opened(storage)).rejects.toMatchObject({ message: expect.stringContaining(sentence) })
+  })
+
+  it.each([
+    ['SqlError', 'Unreadable'],
+    ['Corrupt', 'Corrupt'],
+  ])('an error with the tag %s is %s', async (thrown, _tag) => {
+    const fail = () => Promise.reject(Object.assign(new Error('no table'), { _tag: thrown }))
+    const database = new MemoryMap()
+    for (const open of [fail, () => ({ ...database.open(), read: fail })])
+      await expect(opened(database.storage({ cluster, open }))).rejects.toMatchObject({ _tag })
   })
 
   it('a new map without `cluster`', async () => {
