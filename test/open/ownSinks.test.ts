@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
+import { firstValueFrom, lastValueFrom, merge, NEVER } from 'rxjs'
 import { addressByName } from '../../src/raft/autopilot/byName.js'
 import type { Status } from '../../src/raft/autopilot/status.js'
 import { nodeId } from '../../src/raft/ids.js'
@@ -14,6 +14,7 @@ import { peersAt, Site, start, until } from '../cli/replicas/site.js'
 import { freePorts } from '../e2e/processes.js'
 import { Broker, secret } from '../raft/network/bytes/broker.js'
 import { MemoryMap } from '../raft/storage/map/memoryMap.js'
+import { seen } from '../raft/server/cluster.js'
 import { counter } from '../store/cluster.js'
 import { emptyStatus } from '../raft/autopilot/samples.js'
 
@@ -126,30 +127,78 @@ describe('each sink alone', () => {
   })
 })
 
-it('a recorded answer does not answer a later probe', () => {
-  const scheduler = new VirtualScheduler()
-  broker = new Broker(scheduler)
-  const [asker, other] = ['n1', 'n2'].map((id) => {
-    const port = new BytePort({ ...broker.join(id).settings, cluster: 'rxraft' })
-    const status = emptyStatus(nodeId(id))
-    port.run(unknownUser).subscribe()
-    ;(port.network('founding', NEVER, () => status)(NEVER) as typeof NEVER).subscribe()
-    return { port, status }
-  })
-  const held: Uint8Array[] = []
-  const outcomes: Array<Status | string> = []
-  const probe = () => {
-    asker!.port
-      .probe(addressByName(nodeId('n2')), () => asker!.status)
-      .subscribe({ next: (status) => outcomes.push(status), error: () => outcomes.push('none') })
-    scheduler.runUntil(scheduler.now() + 3_000)
+describe('a status that was recorded, or has waited at the broker,', () => {
+  /** n1 probes n2. `heard` has the statuses that n2 takes for present ones. */
+  const probing = () => {
+    const scheduler = new VirtualScheduler()
+    broker = new Broker(scheduler)
+    const heard: Status[] = []
+    const begin = (id: string) => {
+      const port = new BytePort({ ...broker.join(id).settings, cluster: 'rxraft' })
+      const answer = (other: Status) => {
+        heard.push(other)
+        return emptyStatus(nodeId(id))
+      }
+      return { port, run: merge(port.run(unknownUser), port.network('founding', NEVER, answer)(NEVER)).subscribe() }
+    }
+    const [n1, n2] = [begin('n1'), begin('n2')]
+    const pass = () => scheduler.runUntil(scheduler.now() + 3_000)
+    const probe = () => {
+      const outcome = seen(
+        n1.port.probe(addressByName(nodeId('n2')), () => emptyStatus(nodeId('n1'))),
+        ({ id }) => id,
+      )
+      pass()
+      return outcome
+    }
+    const deliver = (pieces: Uint8Array[]) => {
+      for (const piece of pieces) broker.wire$.next(piece)
+      pass()
+    }
+    const restart = () => {
+      n2.run.unsubscribe()
+      begin('n2')
+    }
+    return { heard, probe, deliver, restart }
   }
-  probe()
-  broker.carry = (bytes, to) => (to === 'n1' ? held.push(bytes) : broker.wire$.next(bytes))
-  probe()
-  broker.carry = () => broker.wire$.next(held[0]!)
-  probe()
-  expect(outcomes).toEqual([other!.status, 'none', 'none'])
+
+  /** Holds back the pieces for that server that have a status, which makes them long. */
+  const holdStatuses = (receiver: string) => {
+    const held: Uint8Array[] = []
+    const statusBytes = JSON.stringify(emptyStatus(nodeId('n1'))).length
+    broker.carry = (bytes, to) => (to === receiver && bytes.length > statusBytes + 150 ? held.push(bytes) : broker.wire$.next(bytes))
+    return held
+  }
+
+  it('does not answer a later probe', () => {
+    const { probe } = probing()
+    expect(probe()).toEqual(['n2', '|'])
+    const held = holdStatuses('n1')
+    expect([probe(), held.length]).toEqual([['#'], 1])
+    const { carry } = broker
+    broker.carry = (bytes, to) => {
+      carry(bytes, to)
+      if (held.length > 1) broker.wire$.next(held[0]!)
+    }
+    expect([probe(), held.length]).toEqual([['#'], 2])
+  })
+
+  it('is not heard after its probe has ended', () => {
+    const { probe, deliver, heard } = probing()
+    const held = holdStatuses('n2')
+    probe()
+    deliver(held)
+    expect([held.length, heard]).toEqual([1, []])
+  })
+
+  it('is not heard by the next run of its receiver', () => {
+    const { probe, deliver, restart, heard } = probing()
+    const sent: NonNullable<Broker['sent']> = (broker.sent = [])
+    probe()
+    restart()
+    deliver(sent.map(({ bytes }) => bytes))
+    expect(heard).toHaveLength(1)
+  })
 })
 
 describe('wrong options get a sentence', () => {

@@ -25,7 +25,7 @@ export interface Letter extends Parcel {
 
 /** One run of a server on a network that carries only bytes. */
 export class Endpoint {
-  /** The probes and answers that arrive. */
+  /** The steps of probes that arrive. */
   readonly letter$ = new Subject<Letter>()
   /** Only messages of this founding are heard. */
   private founding: string | null = null

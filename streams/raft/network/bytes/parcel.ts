@@ -13,8 +13,8 @@ import { joined } from './piece.js'
  */
 
 const Envelope = t.type({
-  /** `Message`: the content is a message of Raft. A replica's `Probe` and its `Answer` have a nonce and a status. */
-  kind: t.keyof({ Message: null, Probe: null, Answer: null }),
+  /** `Message`: the content is a message of Raft. The others are the steps of a replica's probe. */
+  kind: t.keyof({ Message: null, Knock: null, Ticket: null, Probe: null, Answer: null }),
   /** The `clusterId` of a replica's founding. It is empty under `createRaft`, and null between two foundings. */
   founding: t.union([t.string, t.null]),
   incarnation: t.union([Incarnation, t.null]),
