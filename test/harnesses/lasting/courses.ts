@@ -56,16 +56,19 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   const restsAt = cluster.now + restsAfterMs(scene)
   await stage.watch(settleMs)
   const early = restsAt > cluster.now ? await stage.watch(restsAt - cluster.now) : []
+  const resting = leaderAt(stage)
   const readers = stage.customers.readEverywhere()
   const polls = [...early, ...(await stage.watch(observeMs + slownessMs(scene)))]
   // The tolerance knows nothing of bandwidth, and no take-over helps if the two that remain are thin.
   // After a late take-over, the votes of the former leader still wait behind its backlog.
-  const wasKept = keepsThinLeader(scene, 'leader') || keepsThinLeader(scene, leaderAt(stage))
+  const wasKept = ['leader' as const, resting, leaderAt(stage)].some((leader) => keepsThinLeader(scene, leader))
   const judged = holdersOfLead(scene) > 1 || wasKept ? [] : polls
   const promise = judged.find(promisesTolerance) ?? judged.find((poll) => tolerant(poll).length > 0)
-  const elections = judgeElections(stage, restsAt)
+  // A take-over that the manual allows to come late or never has come now.
+  const isLate = keepsThinLeader(scene, resting) && leaderAt(stage) !== resting
+  const elections = isLate ? [] : judgeElections(stage, restsAt)
   if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }
-  const service = [...judgeCommits(stage, restsAt), ...judgeReads(stage, readers)]
+  const service = isLate ? [] : [...judgeCommits(stage, restsAt), ...judgeReads(stage, readers)]
   return { violations: [...elections, ...service, ...judgeVerdicts(stage, polls), ...(await recover(stage))], promise }
 }
 
