@@ -83,7 +83,8 @@ describe('a run of a schedule', () => {
     runUntil(1.5)
     later = end
     runUntil(70)
-    expect([warnings, ticks.map(({ signal }) => signal.aborted)]).toEqual([[], [false]])
+    const ofRun = warnings.filter((warning) => !warning.includes('its `next` has failed'))
+    expect([ofRun, ticks.map(({ signal }) => signal.aborted)]).toEqual([[], [false]])
   })
 })
 

@@ -7,6 +7,7 @@ import type { Entry } from '../../../src/raft/state/entry.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { recordsOf } from '../../../streams/raft/storage/memory/writes.js'
 import { storageConformance } from '../../../streams/testing/conformance/storageConformance.js'
+import { turn } from '../../../streams/testing/conformance/testIt.js'
 import { firstFailureOf } from './mistakes.js'
 import { RowStorage } from './rowStorage.js'
 
@@ -121,7 +122,7 @@ const mistakes: Record<string, Mistake> = {
     { ...write, snapshot: null },
   ]),
   'writes on after it has released its lock': (_, { write }) => ({
-    writeAll: (writes) => from(new Promise((resolve) => setImmediate(resolve)).then(() => writes.forEach(write))),
+    writeAll: (writes) => from(turn().then(() => writes.forEach(write))),
   }),
   'acknowledges before it writes': (_, { write }) => ({ writeAll: (writes) => of(setImmediate(() => writes.forEach(write))) }),
   'releases its lock when it refuses a server': (storage, { refuse }) => ({
