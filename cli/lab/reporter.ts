@@ -1,5 +1,6 @@
 import type { Io } from '../io.js'
 import { fit, type Line, printLine } from '../view/paint.js'
+import { sizeOf } from '../view/size.js'
 import type { Behaviour } from './behaviour.js'
 import type { Report } from './inWorker.js'
 import { commandFor, type LabSettings } from './options.js'
@@ -58,7 +59,7 @@ export class LabReporter {
   }
 
   private print(line: Line): void {
-    const { isTTY, columns } = this.output
-    this.output.write(`${printLine(isTTY ? fit(line, columns) : line, isTTY && this.colour)}\n`)
+    const { isTTY } = this.output
+    this.output.write(`${printLine(isTTY ? fit(line, sizeOf(this.output).columns) : line, isTTY && this.colour)}\n`)
   }
 }

@@ -1,5 +1,6 @@
 import type { Io } from '../io.js'
 import { bar, count, counted, duration } from '../view/format.js'
+import { sizeOf } from '../view/size.js'
 import { hoursOf, speedOf, type Tally } from './tally.js'
 
 /** How far the run is, and how long it took. */
@@ -52,7 +53,7 @@ export class SimReporter {
     const { stderr } = this
     if (reached.elapsedMs - this.reportedAt < (stderr.isTTY ? drawEveryMs : lineEveryMs)) return
     this.reportedAt = reached.elapsedMs
-    if (stderr.isTTY) stderr.write(`\r${simLine(reached, stderr.columns)}\u001b[K`)
+    if (stderr.isTTY) stderr.write(`\r${simLine(reached, sizeOf(stderr).columns)}\u001b[K`)
     else stderr.write(`${simLine(reached, 160)}\n`)
   }
 

@@ -2,6 +2,7 @@ import { fromEvent, Observable } from 'rxjs'
 import type { Io } from '../io.js'
 import type { View } from './model.js'
 import { render } from './render.js'
+import { sizeOf } from './size.js'
 
 const escape = '\u001b['
 /** A separate screen without a cursor. Lines that are too long are cut, not wrapped. */
@@ -84,8 +85,7 @@ export class Screen {
 
   private draw(): void {
     if (this.view === null || this.congested || !this.isOpen) return
-    const { columns, rows } = this.stdout
-    const lines = render(this.view, { columns, rows, colour: this.colour })
+    const lines = render(this.view, { ...sizeOf(this.stdout), colour: this.colour })
     const frame = paint(this.lines, lines)
     this.lines = lines
     if (frame !== '') this.congested = !this.stdout.write(together(frame))

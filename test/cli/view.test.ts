@@ -1,10 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
+import { PassThrough } from 'node:stream'
+import { of } from 'rxjs'
+import type { Io } from '../../cli/io.js'
 import { bar, count, duration, size, sparkline } from '../../cli/view/format.js'
 import { initialView, maxNotes, maxSeconds, type Row, type View } from '../../cli/view/model.js'
 import { fit, piece, printLine, widthOf } from '../../cli/view/paint.js'
 import { reduce, type ViewEvent } from '../../cli/view/reduce.js'
 import { render } from '../../cli/view/render.js'
-import { paint } from '../../cli/view/screen.js'
+import { paint, Screen } from '../../cli/view/screen.js'
 
 const servers = ['n1', 'n2', 'n3'].map((server, i) => ({ server, endpoint: `http://127.0.0.1:${7401 + i}` }))
 const beginning = initialView({ title: 'three servers, data in ./data', hint: 'npx rxraft put greeting hello', at: 0, servers })
@@ -136,6 +139,12 @@ describe('a frame after a frame', () => {
     expect(paint(['a', 'b'], ['a'])).toBe('\u001b[2;1H\u001b[J')
     expect(paint(null, ['a'])).toBe('\u001b[2;1H\u001b[J\u001b[1;1H\u001b[Ka')
   })
+})
+
+it('a terminal that reports no size gets the picture too', () => {
+  const stdout = Object.assign(new PassThrough(), { columns: 0, rows: 0 })
+  new Screen(stdout as unknown as Io['stdout'], false).shown(of(beginning)).subscribe().unsubscribe()
+  expect(String(stdout.read())).toContain('npx rxraft put greeting hello')
 })
 
 describe('lines of pieces', () => {
