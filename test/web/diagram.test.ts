@@ -15,6 +15,8 @@ it.each([
 
 it.each([
   ['n2 timeout  9ms', 'n2 timeout  9', 3, 'write it as'],
+  ['n2 timeout  9ms', 'n2 timeout  2ms', 3, 'must be within'],
+  ['cluster     3', 'cluster     3\n===', 2, 'no row ==='],
   ['n3 timeout', 'n7 timeout', 4, 'no server n7'],
   ['n2 role', 'n2 rol', 8, 'no row n2 rol'],
   ['cluster     3', 'cluster     many', 1, ''],

@@ -48,8 +48,12 @@ const show = (scenario: Scenario): Shown => {
   const played = play(scenario)
   if (!played.isBroken) return { title, description, line, _tag: 'Drawn', svg: pictureOf(played), difference: played.difference }
   const why = whyOf(played)
-  return { title, description, line, _tag: 'Mistake', why, row: blame(rows, (some) => whyOf(play({ ...scenario, rows: some })) === why) }
+  const hasMistake = (some: ReadonlyArray<Row>): boolean => whyOf(play({ ...scenario, rows: some })) === why
+  return { title, description, line, _tag: 'Mistake', why, row: blame(rows, (some) => hasMistake(some) || hasMistake([...some, moment])) }
 }
+
+/** Some mistakes show only in a run that has a length, which the first rows alone may lack. */
+const moment: Row = { name: 'time', text: '0', line: 0 }
 
 const play = (scenario: Scenario): Played => playAtOnce(playScenario(scenario, () => refuseLarge(scenario)))
 
