@@ -12,7 +12,7 @@ import { adviceOn, whyNoLeader } from '../replicas/advice.js'
 import { reasonOf } from '../replicas/ask.js'
 import { withCluster } from '../replicas/cluster.js'
 import { consequenceNotes } from '../replicas/conditionNotes.js'
-import { type Asked, askMembers, newestFirst, notesOf } from '../replicas/status.js'
+import { type Asked, askMembers, newestFirst, notesOf, unlocatedNotes } from '../replicas/status.js'
 import { columns } from '../view/columns.js'
 import { copyNotes } from '../view/copies.js'
 import { count, size } from '../view/format.js'
@@ -29,7 +29,12 @@ export const status: Command = (call) =>
     const hanging = [...new Set(members.flatMap(hungRunsOf))]
     const failing = failuresSinceStart(activitiesAt(members))
     const details = { leader, servers: asked.map(detailsOf), advice, failing, hanging }
-    const notes = new Set([...copyNotes(answers), ...asked.flatMap(notesOf), ...answers.flatMap(consequenceNotes)])
+    const notes = new Set([
+      ...copyNotes(answers),
+      ...asked.flatMap(notesOf),
+      ...unlocatedNotes(asked),
+      ...answers.flatMap(consequenceNotes),
+    ])
     const pointer = failing.length === 0 ? [] : [whereErrorsAre]
     const text =
       columns([titles, ...asked.map(cellsOf)]) +

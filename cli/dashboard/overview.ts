@@ -2,7 +2,7 @@ import { addressText } from '../../src/raft/state/address.js'
 import type { Figures, Overview } from '../../streams/open/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
 import { ownConditions } from '../replicas/conditionNotes.js'
-import { newestFirst } from '../replicas/status.js'
+import { newestFirst, unlocatedAmong } from '../replicas/status.js'
 import { activitiesOf, emptyMinute, type Minute, refusalsIn, stepMinute } from './activity.js'
 import { type Sample, totalOf } from './samples.js'
 import { type Survey, type Surveyed } from './survey.js'
@@ -41,10 +41,14 @@ const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures =>
   const answers = newestFirst(members)
   const newest = answers.find(({ role }) => role === 'Leader') ?? answers[0]
   const pages = members.flatMap(({ samples }) => samples ?? []).filter(({ name }) => name === 'pages')
+  const rows = [
+    ...members.map(({ name, address, status }) => ({ name, address: addressText(address), status })),
+    ...unlocatedAmong(members).map((name) => ({ name, address: 'no known address', status: null })),
+  ]
   return {
-    members: members.map(({ name, address, status }) => ({
+    members: rows.map(({ name, address, status }) => ({
       id: name,
-      address: addressText(address),
+      address,
       votes: newest?.voters.some((id) => id === name) ?? true,
       figures: status && {
         role: status.role,

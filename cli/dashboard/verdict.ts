@@ -3,7 +3,7 @@ import type { Figures, Verdict } from '../../streams/open/admin/dashboard.js'
 import type { Status } from '../../streams/open/admin/protocol.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
 import { causeNotes, consequenceNotes } from '../replicas/conditionNotes.js'
-import { newestFirst } from '../replicas/status.js'
+import { newestFirst, unlocatedNotes } from '../replicas/status.js'
 import { copyNotes } from '../view/copies.js'
 import { counted, duration, size } from '../view/format.js'
 import { hungRunsOf, recentFailures } from './failures.js'
@@ -15,7 +15,7 @@ const overdueMs = 60_000
 /** Judges the application together with its cluster, because a cluster can be well while every command fails. */
 export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): Verdict => {
   const answers = newestFirst(members)
-  const ofMembers = [...twoClusters(answers), ...copyNotes(answers), ...new Set(members.flatMap(troublesOf))]
+  const ofMembers = [...twoClusters(answers), ...copyNotes(answers), ...new Set(members.flatMap(troublesOf)), ...unlocatedNotes(members)]
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
   const consequences = new Set(members.flatMap(({ status }) => (status === null ? [] : consequenceNotes(status))))
   const findings = [

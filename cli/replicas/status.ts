@@ -34,7 +34,13 @@ const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>
   const first = await askAll(cluster, cluster.replicas)
   const isWorthRetry = first.every(({ status }) => status === null) && cluster.patience.assumeBusy(performance.now() - begunAt, 1)
   const named = isWorthRetry ? await askAll(cluster, cluster.replicas) : first
-  return [...named, ...(await askAll(cluster, othersOf(named)))]
+  return [...withNames(named), ...(await askAll(cluster, othersOf(named)))]
+}
+
+/** The others know the name of a silent replica that was given only by its address. */
+const withNames = (asked: ReadonlyArray<Asked>): ReadonlyArray<Asked> => {
+  const known = newestFirst(asked)[0]?.addresses ?? []
+  return asked.map((one) => (one.status === null ? { ...one, ...known.find(({ address }) => isSameAddress(one.address, address)) } : one))
 }
 
 const askAll = (cluster: Cluster, replicas: ReadonlyArray<ReplicaAddress>): Promise<ReadonlyArray<Asked>> =>
@@ -54,6 +60,15 @@ const othersOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ReplicaAddress> =>
   (newestFirst(asked)[0]?.addresses ?? []).filter(
     ({ id, address }) => !asked.some((one) => one.status?.id === id || isSameAddress(one.address, address)),
   )
+
+/** The members for which no address is known. On a user's own network no replica knows that of another. */
+export const unlocatedAmong = (asked: ReadonlyArray<Asked>): ReadonlyArray<string> => {
+  const { voters = [], learners = [] } = newestFirst(asked)[0] ?? {}
+  return [...voters, ...learners].filter((member) => !asked.some(({ id, status }) => (status?.id ?? id) === member))
+}
+
+export const unlocatedNotes = (asked: ReadonlyArray<Asked>): ReadonlyArray<string> =>
+  unlocatedAmong(asked).map((id) => `${id} answers at no known address. Start it, or add its \`listen\` to --replicas.`)
 
 /** The sentences about a replica, without the conditions that only follow from others. */
 export const notesOf = (one: Asked): ReadonlyArray<string> => {

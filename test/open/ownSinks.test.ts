@@ -20,6 +20,8 @@ import { emptyStatus } from '../raft/autopilot/samples.js'
 
 const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0)
 const heal = { promoteAfterMs: 100, readmitAfterMs: 300 }
+/** A busy machine must cause no election. */
+const calm = { electionTimeoutMs: { min: 1_000, max: 1_500 } }
 const ids = ['n1', 'n2', 'n3']
 let site: Site
 let broker: Broker
@@ -62,14 +64,16 @@ describe('openRaft on both sinks, without a directory', () => {
     await expect(restoreReplica(backup, { id: 'n1', storage: storageOf('n1') })).rejects.toThrow('The database db is not empty')
     databases = {}
     await restoreReplica(backup, { id: 'n1', storage: storageOf('n1') })
-    const restored = await Promise.all(ids.map((id) => open(id, { mayFound: false })))
+    const messages: string[] = []
+    const restored = await Promise.all(ids.map((id) => open(id, { mayFound: false, log: ({ message }) => void messages.push(message) })))
     await areWell(...restored)
     expect(await restored[2]!.readValue().result()).toBe(3)
+    expect(messages).toContain('n1 is reached by its name.')
   }, 90_000)
 
   it('waits for `rxraft found`, and serves the command line at `listen` with the secret of its network', async () => {
     const ports = await freePorts(3)
-    const all = await Promise.all(ids.map((id, i) => open(id, { mayFound: undefined, listen: `127.0.0.1:${ports[i]}` })))
+    const all = await Promise.all(ids.map((id, i) => open(id, { ...calm, mayFound: undefined, listen: `127.0.0.1:${ports[i]}` })))
     await until(() => all[0]!.health().reason?.includes('no founder has data') === true)
     expect(all[0]!.health().reason).toContain('`rxraft found --replicas HOST:PORT` once, with the option `listen` of a founder')
 
@@ -79,6 +83,12 @@ describe('openRaft on both sinks, without a directory', () => {
     await areWell(...all)
     for (const line of ['status', 'member list', 'transfer'])
       expect(await start(env, line).ended).toMatchObject({ code: 0, out: expect.not.stringContaining('<n') })
+
+    await areWell(...all)
+    const follower = all.findIndex((one) => one.health().role === 'Follower')
+    const atFollower = { ...env, RXRAFT_REPLICAS: `127.0.0.1:${ports[follower]}` }
+    expect((await start(atFollower, 'status').ended).out.match(/answers at no known address/g)).toHaveLength(2)
+    expect(JSON.stringify(await start(atFollower, 'transfer').ended)).toContain('Add its `listen` to --replicas.')
   }, 90_000)
 
   it('names a founder that does not answer', async () => {

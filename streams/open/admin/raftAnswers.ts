@@ -118,11 +118,9 @@ const notLeading = (replica: Administered): Ending | null => {
   const { role, leader, reason } = replica.health()
   if (role === 'Leader') return null
   if (leader === null) return elsewhere('NoLeader', reason ?? `${replica.raft.id} knows no leader.`)
-  return elsewhere(
-    'NoLeader',
-    `Only the leader does this, which is ${leader}.`,
-    addressesOf(replica).find(({ id }) => id === leader)?.address,
-  )
+  const address = addressesOf(replica).find(({ id }) => id === leader)?.address
+  const remedy = address === undefined ? ' Add its `listen` to --replicas.' : ''
+  return elsewhere('NoLeader', `Only the leader does this, which is ${leader}.${remedy}`, address)
 }
 
 const failed = (reason: string, message: string): Ending => {

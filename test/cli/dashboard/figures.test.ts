@@ -29,6 +29,7 @@ const commands = (applied: number, threw = 0): string =>
 const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}) => {
   const knowledge = polls.reduce<Knowledge | null>((before, texts, second) => {
     const members = texts.map((text, i) => ({
+      id: `n${i + 1}`,
       name: `n${i + 1}`,
       address: { host: '127.0.0.1', port: i },
       status: text === null ? null : { ...status, id: `n${i + 1}`, role: i === 0 ? 'Leader' : 'Follower', ...more },
@@ -38,6 +39,19 @@ const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}) =>
   }, null)
   return overviewOf(knowledge!, false)
 }
+
+it('counts a member without a known address as down', () => {
+  const { members, verdict } = after([['', '']], { learners: ['n4'] })
+  expect(members.filter(({ figures }) => figures === null)).toMatchObject([
+    { id: 'n3', votes: true },
+    { id: 'n4', votes: false },
+  ])
+  expect(verdict).toEqual({
+    health: 'Degraded',
+    summary: 'The cluster takes commands. No replica may fail.',
+    findings: ['n3', 'n4'].map((id) => `${id} answers at no known address. Start it, or add its \`listen\` to --replicas.`),
+  })
+})
 
 it.each([
   [{ conditions: [{ _tag: 'NoCommits', message: 'Mend n2.' }] }, 'Unavailable', 'The cluster takes no commands.', ['Mend n2.']],
@@ -65,7 +79,7 @@ describe('the findings', () => {
   const full = { _tag: 'DiskFull', message: 'Full.' }
 
   it('begin with the causes, also if the cluster is unavailable', () => {
-    const more = { role: 'Follower', leader: null, reason: leaderless.message, conditions: [leaderless, full] }
+    const more = { role: 'Follower', voters: ['n1', 'n2'], leader: null, reason: leaderless.message, conditions: [leaderless, full] }
     expect(after([['', '']], more).verdict.findings).toEqual([
       'n1: Full.',
       'n2: Full.',
@@ -76,13 +90,13 @@ describe('the findings', () => {
   })
 
   it('have their tags in the row of a replica, unless they are about other replicas', () => {
-    const { members } = after([['']], { conditions: [leaderless, full, { _tag: 'FollowerStalled', message: 'Mend n2.' }] })
+    const { members } = after([['']], { voters: ['n1'], conditions: [leaderless, full, { _tag: 'FollowerStalled', message: 'Mend n2.' }] })
     expect(members).toMatchObject([{ figures: { conditions: ['DiskFull', 'Leaderless'] } }])
   })
 
   it('say what a reducer without a name stands for', () => {
     const lacking = 'rxraft_store_commands_total{type="(unknown)",outcome="failed"} 2'
-    expect(after([[lacking]]).verdict.findings).toEqual([expect.stringMatching(/^A leader lacked the reducer/)])
+    expect(after([[lacking]], { voters: ['n1'] }).verdict.findings).toEqual([expect.stringMatching(/^A leader lacked the reducer/)])
   })
 })
 
