@@ -5,6 +5,7 @@ import type { Message } from '../../../../src/raft/messages.js'
 import { noMembers } from '../../../../src/raft/state/configuration.js'
 import type { Run } from '../../../../src/raft/state/runs.js'
 import { type Recovered, restart } from '../../../../src/raft/state/server.js'
+import { newestVersion } from '../../../../src/raft/state/version.js'
 import type { Step } from '../../../../src/raft/step.js'
 import { ClusterByHand } from '../../../../streams/testing/cluster.js'
 import { emptyDisk } from '../../../../streams/testing/disk.js'
@@ -21,6 +22,7 @@ const runOf = (number: number, { log }: Recovered): Run => ({
   nonce: `${number}`.repeat(32),
   found: log.lastIndex,
   written: log.lastIndex,
+  version: newestVersion,
 })
 
 /**
