@@ -24,7 +24,13 @@ export const recover = (cluster: SimulatedCluster): void => {
   const { clients, observer } = cluster
   clients.areCalling = false
   within(cluster, deadlines.leader * longestMs(cluster), name, 'no leader that a majority follows', hasLeader)
-  within(cluster, deadlines.members * longestMs(cluster), name, 'the members are not as at first', bringingBack(cluster))
+  within(
+    cluster,
+    deadlines.members * longestMs(cluster) + snapshotMs(cluster),
+    name,
+    'the members are not as at first',
+    bringingBack(cluster),
+  )
   within(cluster, deadlines.served * longestMs(cluster), name, 'the version that all members know is not used', hasRisen)
   within(cluster, deadlines.converged * longestMs(cluster), name, 'another group has not recovered', haveOthersRecovered)
   settleDown(cluster)
@@ -39,7 +45,13 @@ export const settleDown = (cluster: SimulatedCluster): void => {
   const { clients, observer } = cluster
   clients.areCalling = false
   within(cluster, deadlines.leader * longestMs(cluster), name, 'no leader that a majority follows', hasLeader)
-  within(cluster, deadlines.converged * longestMs(cluster), name, 'the servers are not in the same state', hasConverged)
+  within(
+    cluster,
+    deadlines.converged * longestMs(cluster) + snapshotMs(cluster),
+    name,
+    'the servers are not in the same state',
+    hasConverged,
+  )
   // Do not wait for a server that lost its disk; it may still owe an answer. The last scan checks that (offers.ts).
   const until = cluster.now + deadlines.served * longestMs(cluster)
   while (observer.violation === null && clients.owed > 0 && cluster.now < until) cluster.runUntil(cluster.now + lookEveryMs)
@@ -48,6 +60,13 @@ export const settleDown = (cluster: SimulatedCluster): void => {
 /** The longest election timeout. */
 export const longestMs = ({ conditions: { tuning } }: SimulatedCluster): number =>
   (tuning.electionTimeoutMs ?? defaultTuning.electionTimeoutMs).max
+
+/** The time to send the longest snapshot. Some seeds put only 50 bytes into a chunk, and each chunk takes a round trip. */
+const snapshotMs = (cluster: SimulatedCluster): number => {
+  const { calmDelayMs, calmWriteMs, tuning } = cluster.conditions
+  const bytes = Math.max(0, ...cluster.running().map(({ snapshots }) => snapshots.current?.size ?? 0))
+  return Math.floor(bytes / (tuning.maxSnapshotChunkBytes ?? Infinity)) * 2 * (calmDelayMs.max + calmWriteMs.max)
+}
 
 /** Runs until the condition holds. If it does not in time, this notes a violation of the property `name`. */
 export const within = (

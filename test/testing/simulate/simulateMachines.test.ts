@@ -24,6 +24,13 @@ it.each([
   expect(run.snapshots.taken).toBeGreaterThan(0)
 })
 
+it('gives a long snapshot the time that its short chunks take', () => {
+  const stateMachine = scanMachine((state: { text: string; n: number }) => void state.n++, { text: 'x'.repeat(60_000), n: 0 })
+  const workload = () => ({ stateMachine, command: () => 1 })
+  const run = simulate(21, { servers: 3, forMs: 10_000, operationsPerSecond: 100, workload })
+  expect([run.violation, run.snapshots.installed > 0]).toEqual([null, true])
+})
+
 it('accepts a reducer that is not deterministic, and finds a long `result` that is not', () => {
   let calls = 0
   const random = scanMachine((sum: number, n: number) => sum + n + calls++, 0)
