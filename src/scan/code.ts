@@ -10,6 +10,8 @@ export interface Failure {
   readonly place?: string | undefined
   /** True if a codec has refused the command or a state, so the reducer has not thrown. */
   readonly isOfCodec?: true
+  /** True if the leader's codec does not fit the stored state or this command, though another server's may. */
+  readonly isOfLeader?: true
 }
 
 /** The name and the message of the error. A leader of 0.8.0 has logged only its line, which is escaped and cut. */

@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { areSameBytes } from '../platform.js'
 import { isInstance } from '../thrown.js'
 import type { TimeSliced } from '../service/timeSlices.js'
 import { isBytes } from '../store/values/plain.js'
@@ -7,7 +8,7 @@ import { withoutConverted } from './convertedFields.js'
 import { isPlainRecord, jsonIn, lacks, partAt } from './fields.js'
 import { freezeState } from './freezing.js'
 import { lostPaths } from './lostPaths.js'
-import { areEqual, bytesOf, decodeState, type Replica } from './replica.js'
+import { bytesOf, decodeState, type Replica } from './replica.js'
 import { shareParts } from './sharing.js'
 import { convertInSlices } from './slices.js'
 import { carriesRow, carryingUnknown, type Symbols, withCarried } from './unknownFields.js'
@@ -75,7 +76,7 @@ const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }:
   const data = bytesOf(stored)
   const decoded = decodeState(code, data, replica.fields)
   const written = code.encode(decoded)
-  if (areEqual(data, written)) return { state: shareParts(seen, decoded), stored }
+  if (areSameBytes(data, written)) return { state: shareParts(seen, decoded), stored }
   const restored = code.decode(written)
   code.checkValues(decoded, restored)
   const state = shareParts(seen, restored)

@@ -22,7 +22,7 @@ export const withoutConverted = (stored: unknown, written: unknown, rewrite: (js
       )
     })
   const writesSame = (json: unknown): boolean =>
-    areEqual(
+    haveSameJson(
       unlessThrown(() => rewrite(json)),
       written,
     )
@@ -33,7 +33,7 @@ export const withoutConverted = (stored: unknown, written: unknown, rewrite: (js
       written,
       unlessThrown(() => rewrite(omit((other) => other === name))),
       (object, other) => {
-        if (areEqual(object, other)) objects.add(object)
+        if (haveSameJson(object, other)) objects.add(object)
         return object
       },
     )
@@ -51,7 +51,7 @@ export const withoutConverted = (stored: unknown, written: unknown, rewrite: (js
   return writesSame(stored) ? omit((name, object) => unaffected.get(name)?.has(object) === false) : stored
 }
 
-const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
+const haveSameJson = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 const hasGained = (before: unknown, after: unknown): boolean =>
   typeof after === 'object' && after !== null

@@ -45,11 +45,16 @@ export interface Offered {
 /** Reduces a command. Whatever the user's code throws becomes its outcome. */
 export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
   const { command, re, keys } = offered
-  let hasReachedReducer = false
   try {
     if (fit._tag !== 'Fits') throw new Error(fit.why)
-    const previous = fit.checked.state
     if (offered.isMarked === true) code.checkCommand(command)
+  } catch (thrown) {
+    // A leader with other code may run this command, so its key is not remembered.
+    return failed(tip, offered, { threw: { ...code.describe(thrown), isOfCodec: true, isOfLeader: true } }, thrown)
+  }
+  let hasReachedReducer = false
+  try {
+    const previous = fit.checked.state
     let decoded = code.decodeCommand(command)
     hasReachedReducer = true
     const { state, result, isAnswer, checked } = code.reduce(previous, decoded, {
@@ -67,10 +72,16 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
     return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed, checked: checked! }
   } catch (thrown) {
-    const verdict = refusalWithKey(verdictOf(code, thrown, hasReachedReducer), keys)
-    return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
+    return failed(tip, offered, refusalWithKey(verdictOf(code, thrown, hasReachedReducer), keys), thrown)
   }
 }
+
+const failed = <S>(tip: Replica<S>, { command, re }: Offered, verdict: Verdict, thrown: unknown): Decided<S> => ({
+  entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })),
+  replica: unchanged(tip),
+  verdict,
+  thrown,
+})
 
 /** The entry for a verdict that the table of idempotency keys has given. */
 export const decideByKeys = <S>(tip: Replica<S>, verdict: Verdict, re?: number): Decided<S> => ({

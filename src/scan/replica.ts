@@ -106,5 +106,3 @@ export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'
   const isOfCodec = !hasReachedReducer || (isInstance(thrown, InvalidState) && !isJson)
   return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }
 }
-
-export const areEqual = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i])

@@ -1,4 +1,5 @@
 import { absurd } from '../absurd.js'
+import { areSameBytes } from '../platform.js'
 import { annotationIn, contentIn, hasCommand, hasKey, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
@@ -9,7 +10,6 @@ import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
 import { readAnnotation } from './annotation.js'
 import { asResent, isResent, type Proposed } from './batch.js'
-import { areEqual } from './replica.js'
 
 /*
  * No server knows that a command is slow until it has blocked a leader, and the others have elected another one. So
@@ -155,7 +155,7 @@ const mayBegin = ({ batch, seq }: Sent, entry: Uint8Array): boolean => {
 
 /** The entry for a repeat lacks its command. If it were overlooked, the commands behind it would be sent twice. */
 const mayStandFor = (entry: Uint8Array, command: Uint8Array): boolean =>
-  kindIn(entry) === Kind.Keys ? hasKey(command) : (hasCommand(entry) || hasKey(entry)) && areEqual(contentIn(entry), contentIn(command))
+  kindIn(entry) === Kind.Keys ? hasKey(command) : (hasCommand(entry) || hasKey(entry)) && areSameBytes(contentIn(entry), contentIn(command))
 
 const send = (state: Returned, { server, now }: ResendContext): Step =>
   leaderOf(server) === null && now < state.until ? [state, []] : [noResend, [state.batch]]

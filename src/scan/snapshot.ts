@@ -10,7 +10,7 @@ import { readJson, writeJson } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed, type SeedHistory } from './fields.js'
 import { type Outline, outlineOf, readTable, writeLines } from './keys/stored.js'
-import { bytesOf, type KeyTable, noKeys } from './keys/table.js'
+import { sizeOf, type KeyTable, noKeys } from './keys/table.js'
 import { dataOf, firstReplica, readState, type Replica, withNewFields } from './replica.js'
 import { isLongJson, jsonInSlices } from './slices.js'
 
@@ -38,7 +38,7 @@ export function* snapshotInSlices<S>(code: Code<S>, replica: Replica<S>, keys: K
   const data = isLongJson(replica.stored) ? yield* jsonInSlices(replica.stored) : dataOf(code, replica)
   if (keys === noKeys) return snapshotOf(code, replica, data)
   const json = writeJson({ ...describe(replica), keys: outlineOf(keys) })
-  const room = 1 + bytesOf(keys)
+  const room = 1 + sizeOf(keys)
   const snapshot = annotate(Kind.Snapshot, data, json, json.length + room)
   snapshot[snapshot.length - room] = lineFeed
   yield* writeLines(keys, partsOf(snapshot).lines)

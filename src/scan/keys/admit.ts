@@ -1,7 +1,7 @@
 import type { KeyChange, Verdict } from '../annotation.js'
 import { isSameCommand } from './fingerprint.js'
 import type { KeyRequest } from './request.js'
-import { bytesOf, expire, type KeyTable, recall } from './table.js'
+import { sizeOf, expire, type KeyTable, recall } from './table.js'
 
 export interface KeyLimits {
   /** The least time for which a key is remembered. */
@@ -33,7 +33,7 @@ export const admit = (table: KeyTable, request: KeyRequest, at: number, limits: 
   // This refusal never has the first outcome, because a guessed key would show another user's answer.
   if (first !== undefined) return answered({ refused: 'DifferentCommand' })
   if (isInquiry === true) return answered({ refused: 'UnknownKey' })
-  if (bytesOf(expire(table, at)) >= limits.maxBytes) return answered({ refused: 'TooManyKeys' })
+  if (sizeOf(expire(table, at)) >= limits.maxBytes) return answered({ refused: 'TooManyKeys' })
   const spanMs = generationMs(limits)
   const endOfGeneration = (Math.floor(at / spanMs) + 1) * spanMs
   return { _tag: 'Admitted', keys: { at, add: [key, fingerprint, endOfGeneration + limits.keepMs] } }

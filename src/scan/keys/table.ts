@@ -31,7 +31,7 @@ export const maxAnswerBytes = 4_096
 
 export const countOf = ({ generations }: KeyTable): number => generations.reduce((sum, { lines }) => sum + lines.size, 0)
 
-export const bytesOf = ({ generations }: KeyTable): number => generations.reduce((sum, { bytes }) => sum + bytes, 0)
+export const sizeOf = ({ generations }: KeyTable): number => generations.reduce((sum, { bytes }) => sum + bytes, 0)
 
 /** What the table knows of the first command with a key. */
 export interface Remembered {

@@ -2,7 +2,7 @@ import { EMPTY, interval, type Observable, type SchedulerLike, switchMap } from 
 import { whole } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
 import { defaultKeyLimits, generationMs, type KeyLimits } from '../../../src/scan/keys/admit.js'
-import { bytesOf, countOf } from '../../../src/scan/keys/table.js'
+import { sizeOf, countOf } from '../../../src/scan/keys/table.js'
 import type { KeyMetrics } from '../server/metrics/metrics.js'
 import type { ScanRaftOptions } from '../server/scanRaft.js'
 import type { RunningScan } from './runningScan.js'
@@ -26,6 +26,6 @@ export const expiryDue = (scan: RunningScan, limits: KeyLimits, scheduler: Sched
 
 export const keyMetricsOf = ({ keys }: RunningScan, { maxBytes }: KeyLimits): KeyMetrics => ({
   count: countOf(keys),
-  bytes: bytesOf(keys),
+  bytes: sizeOf(keys),
   maxBytes,
 })

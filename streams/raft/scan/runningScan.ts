@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject, type SchedulerLike, Subject } from 'rxjs'
+import { areSameBytes } from '../../../src/platform.js'
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
@@ -7,7 +8,7 @@ import { type Code, culpritOf, type Failure } from '../../../src/scan/code.js'
 import type { CodecFit } from '../../../src/scan/codecFit.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
 import { noKeys, type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
-import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
+import { dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
 import { canSnapshot, needsSlices, restoreKeys, restoreReplica, snapshotInSlices, snapshotOf } from '../../../src/scan/snapshot.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { ScanChanges } from '../server/changes/changes.js'
@@ -204,7 +205,7 @@ export class RunningScan<S = unknown> {
 
 const haveEqualBytes = <S>({ encode }: Code<S>, a: S, b: S): boolean => {
   try {
-    return areEqual(encode(a), encode(b))
+    return areSameBytes(encode(a), encode(b))
   } catch {
     return false
   }

@@ -21,25 +21,25 @@ export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends
   override readonly name = 'ReducerError'
   /** The command has changed nothing. */
   readonly mayBeApplied = false
-  /** The reducer has judged the command itself, and a repeat with its idempotency key gets the same verdict. */
-  readonly mayRepeat = false
+  /** True only if the leader's codec did not fit, because a leader with other code may run the command. */
+  readonly mayRepeat: boolean
 
   constructor(
     /** The last event of the proposal. */
     readonly reason: End,
     /** @internal */
-    message = sentence(reason),
+    failure: Blame = {},
   ) {
-    super(message, { cause: reason._tag === 'Threw' ? reason.error : reason.reason })
+    super(sentence(reason, failure), { cause: reason._tag === 'Threw' ? reason.error : reason.reason })
+    this.mayRepeat = failure.isOfLeader === true
   }
 }
 
-const threwSentence = ({ error }: Threw, failure: Pick<Failure, 'isOfCodec'>): string =>
-  `${culpritOf(failure)}, so the command has changed nothing. ${describeThrown(error)}`
+type Blame = Pick<Failure, 'isOfCodec' | 'isOfLeader'>
 
-const sentence = (end: Threw | Declined<unknown>): string =>
+const sentence = (end: Threw | Declined<unknown>, failure: Blame): string =>
   end._tag === 'Threw'
-    ? threwSentence(end, {})
+    ? `${culpritOf(failure)}, so the command has changed nothing. ${describeThrown(end.error)}`
     : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
 
 type Progress<R> = ProposalEvent<R> | Aborted
@@ -81,11 +81,6 @@ const adviseRepeat = (error: unknown): never => {
 
 const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })
 
-const errorOf = (outcome: Extract<Outcome, { readonly _tag: 'Threw' }>): ReducerError => {
-  const end = threwOf(outcome)
-  return new ReducerError(end, threwSentence(end, outcome))
-}
-
 /** The call has dealt with the other refusals of a key by itself. */
 const refusalOf = ({ why }: Extract<Outcome, { readonly _tag: 'KeyRefused' }>): KeyRefused => ({ _tag: why as KeyRefused['_tag'] })
 
@@ -99,7 +94,7 @@ const eventOf = <R>(outcome: Outcome<R> | AppliedEarlier): ScanEvent<R> => {
 const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier, hasKey: boolean): Settled<R> => {
   if (outcome._tag === 'Repeat') return verdictOf(outcome.first, hasKey)
   if (outcome._tag === 'KeyRefused') throw new IdempotencyError(refusalOf(outcome))
-  if (outcome._tag === 'Threw') throw errorOf(outcome)
+  if (outcome._tag === 'Threw') throw new ReducerError(threwOf(outcome), outcome)
   if (outcome._tag !== 'NoResult') return outcome
   const { index, cause } = outcome
   const advice = hasKey ? 'so repeat it only with the same idempotency key' : 'so do not repeat it'

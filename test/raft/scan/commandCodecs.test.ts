@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { json, scanMachine, utf8 } from 'rxraft'
+import { json, scanMachine, type ScanServer, utf8 } from 'rxraft'
 import { z } from 'zod'
 import { now } from '../server/cluster.js'
 import { scanCluster } from './cluster.js'
@@ -46,6 +46,32 @@ describe.each([
     ['renames a field', byHand(({ gift, ...rest }) => ({ isGift: gift, ...rest }))],
   ])('runs at a leader whose codec %s', (_why, older) => {
     expect(endsWith(older, newer)).toEqual(['Applied'])
+  })
+})
+
+describe.each([
+  ['the command', { codec: json(z.object(fields)) }],
+  ['the state', { stateMachine: scanMachine((count: number) => count + 1, 0, { codec: json(z.number().max(0)) }) }],
+])('a keyed call at a leader whose codec does not fit %s', (_, older) => {
+  const olderCluster = () => {
+    const cluster = scanCluster()
+    cluster.deploy({ stateMachine })
+    cluster.send(0, [order])
+    const call = () => {
+      const proposal = (cluster.servers[1] as ScanServer<unknown, unknown>).propose(order, { idempotencyKey: 'k' })
+      cluster.run(5_000)
+      return proposal.outcome()
+    }
+    cluster.deploy((i) => ({ stateMachine, ...older, ...(i > 0 && { codec: withGift }) }))
+    cluster.run(30_000)
+    return { ...cluster, call }
+  }
+
+  it('may be repeated, and then applies at a leader with other code', async () => {
+    const { deploy, call } = olderCluster()
+    await expect(call()).rejects.toMatchObject({ name: 'ReducerError', mayBeApplied: false, mayRepeat: true })
+    deploy({ stateMachine })
+    expect(await call()).toMatchObject({ _tag: 'Applied', result: 2 })
   })
 })
 

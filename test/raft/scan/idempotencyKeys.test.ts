@@ -217,6 +217,12 @@ describe('a call with a key', () => {
     expect([once(1, 1, 'a', 5_000), values()]).toMatchObject([{ _tag: 'Applied', result: 1 }, [1, 1, 1]])
   })
 
+  it('ends in doubt if a lost attempt may still reach a leader whose codec fits', () => {
+    const { once, link } = keyedCluster((i) => ({ stateMachine: sum, codec: i === 0 ? json(z.literal(2)) : json() }))
+    link.route = losingFirst('Propose')
+    expect([once(1, 1, 'a', 5_000)?._tag, once(1, 1, 'a')?._tag]).toEqual(['Indeterminate', 'Threw'])
+  })
+
   it.each(['ProposeReply', 'AppendEntriesReply'] as const)('gets the state after its own command although it has retried: %s', (tag) => {
     const { call, link, run, send, server } = keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0) })
     link.route = (message) => (message._tag === tag ? [] : [message])

@@ -4,12 +4,12 @@ import { admit, defaultKeyLimits } from '../../../src/scan/keys/admit.js'
 import { fingerprintOf, isSameCommand } from '../../../src/scan/keys/fingerprint.js'
 import { refusalWithKey } from '../../../src/scan/keys/refusal.js'
 import { outlineOf, readTable, writeLines } from '../../../src/scan/keys/stored.js'
-import { bytesOf, countOf, type KeyTable, noKeys, recall, tableAfter } from '../../../src/scan/keys/table.js'
+import { sizeOf, countOf, type KeyTable, noKeys, recall, tableAfter } from '../../../src/scan/keys/table.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { seededRandom } from '../../virtualTime.js'
 
 const throughSnapshot = (table: KeyTable) => {
-  const stored = new Uint8Array(bytesOf(table))
+  const stored = new Uint8Array(sizeOf(table))
   atOnce(writeLines(table, stored))
   return readTable(outlineOf(table), stored)
 }
@@ -41,7 +41,7 @@ describe('the table of idempotency keys', () => {
     const key = '123e4567-e89b-12d3-a456-426614174000'
     const table = tableAfter(noKeys, { answer: { value: 'x'.repeat(100) }, keys: { at: 0, add: [key, '1z141z3.1z141z3', 1] } })
     expect([countOf(table), recall(table, key)?.fingerprint]).toEqual([1, '1z141z3.1z141z3'])
-    expect(300_000 * bytesOf(table)).toBeLessThan(defaultKeyLimits.maxBytes)
+    expect(300_000 * sizeOf(table)).toBeLessThan(defaultKeyLimits.maxBytes)
   })
 })
 
@@ -76,7 +76,7 @@ describe('a long refusal', () => {
 
   it.each(refusals)('takes little room, and stays a refusal: %#', (refusal) => {
     const table = tableAfter(noKeys, refusalWithKey(refusal, keys))
-    expect(bytesOf(table)).toBeLessThan(4_096)
+    expect(sizeOf(table)).toBeLessThan(4_096)
     expect(Object.keys(recall(table, 'a')!.verdict)).toEqual(Object.keys(refusal))
   })
 
