@@ -49,6 +49,8 @@ export class Site {
 
   start(optionsOf: (id: string) => Partial<ServeStoreOptions<unknown, string, string | boolean>> = () => ({})): void {
     const { cluster, lifetime } = this
+    // A story awaits between its steps. Without a wall clock, `close()` would watch that time by a real timer.
+    Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() })
     for (const [id, server] of this.servers) {
       const store = cluster.start(id)
       serveStore(store, { server, hostNames: [id], scheduler: cluster.scheduler, authenticate: () => true, ...optionsOf(id) }).subscribe()
