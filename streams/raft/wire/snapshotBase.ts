@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
+import { areSameBytes, decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { configurationBytes, configurationOf } from '../../../src/raft/state/entry.js'
 import type { LogBase } from '../../../src/raft/state/log.js'
 import { TermStarts } from '../../../src/raft/state/termStarts.js'
@@ -26,7 +26,7 @@ export const baseIn = (bytes: Uint8Array): either.Either<string, Described> => {
   const starts = startsText === undefined ? undefined : startsIn(startsText.slice(0, -1))
   const base = { configuration: configuration.right, ...(starts && { starts }) }
   // On disk, newer fields may be missing. On the wire, each build of a protocol version writes all of them.
-  return isSame(baseBytes(base), bytes)
+  return areSameBytes(baseBytes(base), bytes)
     ? either.right(base)
     : either.left('the configuration of a snapshot has other fields than this version of the protocol')
 }
@@ -35,5 +35,3 @@ const startsIn = (text: string): TermStarts | undefined => {
   const json = either.tryCatch(() => JSON.parse(text) as unknown, String)
   return either.isRight(json) && TermStarts.is(json.right) ? json.right : undefined
 }
-
-const isSame = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i])
