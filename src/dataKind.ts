@@ -45,8 +45,11 @@ const batchOfStore = /^\{"_tag":"Reduce","session":\d+,"serial":\d+,"commands":/
 /** The key/value store's command `BeginHistory`: no caller, its code, an id of eight bytes, and a flag. */
 export const beginHistory: Uint8Array = /* @__PURE__ */ Uint8Array.of(0, 11, 255, 255, 255, 255, 255, 255, 255, 255, 0)
 
-const beginsHistory = (command: Uint8Array): boolean =>
-  command.length === beginHistory.length && command[0] === 0 && command[1] === 11 && command[10]! <= 1
+/** After a recovery, the flag may be 2, and a revision of up to eight bytes follows. */
+const beginsHistory = (command: Uint8Array): boolean => {
+  const rest = command.length - beginHistory.length
+  return command[0] === 0 && command[1] === 11 && (rest === 0 ? command[10]! <= 1 : command[10] === 2 && rest <= 8)
+}
 
 export const isOfScan = (bytes: Uint8Array): boolean => kindIn(bytes) !== Kind.Plain
 

@@ -49,7 +49,7 @@ const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch
   const machines = peers.map(({ id }) => id)
   const map = shards.length === 0 ? either.right(null) : mapWith(machines, shards)
   if (either.isLeft(map)) return damaged(name, map.left)
-  const beginning = { groups, scratch, clusterId, map: map.right }
+  const beginning = { groups, scratch, clusterId, map: map.right, wallMs: Date.now() }
   try {
     const options = {
       id: self.id,
@@ -73,6 +73,8 @@ interface Beginning {
   readonly clusterId: string
   /** Null: the store has no shards. */
   readonly map: ShardMap | null
+  /** Each machine restores at its own time. The latest one wins the first election, and all others get its store. */
+  readonly wallMs: number
 }
 
 /** Group 0 is on each machine, as in any new store. The other groups are where the map has them. */
@@ -94,8 +96,8 @@ const contents = async (
 }
 
 /** A group as the new cluster begins with it. All get the users of group 0, since theirs may be newer. */
-const snapshotOf = async ({ group, store }: SavedGroup, { groups, scratch, clusterId, map }: Beginning): Promise<FirstSnapshot> => {
-  const ended = endHistory({ ...store, auth: groups[0]!.store.auth }, map === null ? undefined : shardIn(map, group))
+const snapshotOf = async ({ group, store }: SavedGroup, { groups, scratch, clusterId, map, wallMs }: Beginning): Promise<FirstSnapshot> => {
+  const ended = endHistory({ ...store, auth: groups[0]!.store.auth }, map === null ? undefined : shardIn(map, group), wallMs)
   // The first leader of a shard would begin it without the parts that it gave away.
   const begun = map === null ? ended : { ...ended, historyId: historyId(hashOf(`${clusterId} ${group}`).slice(0, 16)) }
   return { index: logIndex(begun.appliedIndex), data: await scratch.keep(snapshotPieces(begun), 'Writing the first snapshot') }

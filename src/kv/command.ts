@@ -153,12 +153,12 @@ export interface Register {
  *
  * With `anew` another history begins, even where there is one: sessions and idempotency keys are forgotten, the
  * revision leaps ahead, and everything before it counts as compacted. This is for a log that goes on after it has lost
- * entries.
+ * entries. `anew` may be a revision from the clock, with which that history begins if the store has not reached it.
  */
 export interface BeginHistory {
   readonly _tag: 'BeginHistory'
   readonly id: HistoryId
-  readonly anew: boolean
+  readonly anew: boolean | Revision
   /** The keys of the store all begin with it. Left out: it holds all keys. */
   readonly prefix?: Key
 }

@@ -18,10 +18,11 @@ import {
   type Variants,
   yes,
 } from './codec.js'
-import type { KvCommand, TxnOp } from './command.js'
+import type { BeginHistory, KvCommand, TxnOp } from './command.js'
 import type { Caller } from '../service/caller.js'
 import type { Compare, Relation } from './compare.js'
 import { divisionVariants } from './division/commands.js'
+import { revision } from './ids.js'
 import { keyRangeCodec } from './keyCodec.js'
 import { limitsCodec } from './limitsCodec.js'
 import type { Selection, SortBy } from './selection.js'
@@ -73,13 +74,23 @@ const txnOps: Variants<TxnOp> = {
 }
 const txnOp = tagged<TxnOp>('operation of a transaction', txnOps)
 
+/** A flag, or the byte 2 and a revision. */
+const anew: Codec<BeginHistory['anew']> = {
+  write: (writer, value) => {
+    if (typeof value === 'boolean') return writer.flag(value)
+    writer.byte(2)
+    writer.number(value)
+  },
+  read: (reader) => (reader.skip(2) ? revision(reader.number()) : reader.flag()),
+}
+
 export const commandCodec = tagged<KvCommand>('command', {
   ...txnOps,
   CompareAndSet: [6, { key: keyCodec, modRevision: natural(), value: bytes, prevKv: flag }],
   Compact: [8, { revision: natural() }],
   Register: [9, {}],
   Expire: [10, { unusedSince: natural(), limit: natural() }],
-  BeginHistory: [11, { id: historyIdCodec, anew: flag }, 22, { prefix: keyCodec }],
+  BeginHistory: [11, { id: historyIdCodec, anew }, 22, { prefix: keyCodec }],
   GiveUp: [23, { prefix: keyCodec, group: natural() }],
   ...divisionVariants,
   SetAlarm: [12, { server: ascii, stands: flag }],

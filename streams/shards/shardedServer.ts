@@ -14,6 +14,7 @@ import { flag, optional } from '../../src/options/checks.js'
 import { known } from '../../src/options/given.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { IterableObservable } from '../base/rx/iterable.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { present } from '../base/rx/present.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
 import { type Store, storeOf } from '../store/createStore.js'
@@ -161,7 +162,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     serverOf,
     onServer,
     founders: () => votersOnly([memberOf(host.id) as NewVoter]),
-    rebootstrap: (group) => rebootstrap(shards(), group, memberOf(host.id) as NewVoter, random),
+    rebootstrap: (group) => rebootstrap(shards(), group, memberOf(host.id) as NewVoter, random, wallNowOf(scheduler)()),
     mayDeleteRoot: () => present(store.raft.stateMachineVersion$)! >= mapVersion,
     scheduler,
   })

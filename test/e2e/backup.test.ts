@@ -2,6 +2,8 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { clockCount } from '../../src/raft/clockCount.js'
 import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
@@ -58,6 +60,7 @@ it('a backup is taken while clients write; a new cluster begins with it, and kee
   for (const args of [['verify'], ['restore', '--id', 'n1', '--peers', peers, '--data', 'new/n1']])
     expect((await rxraft(1, ...args, 'damaged')).stderr).toContain('damaged is damaged: ')
 
+  const began = Date.now() - 1_000
   const clusters = []
   for (const n of ids)
     clusters.push((await told('restore', 'monday', '--id', `n${n}`, '--peers', peers, '--data', `new/n${n}`, '--cluster', 'shop')).cluster)
@@ -72,7 +75,7 @@ it('a backup is taken while clients write; a new cluster begins with it, and kee
   expect(text.stdout).toContain(`rxraft serve --id n1 --cluster ${clusters.at(-1)!} `)
   const restored = serve('new')
   const [status] = await until(urls, (all) => agree(all) && all.every(({ keys }) => keys === backup.keys))
-  expect(status!.revision).toBe(backup.revision + 1_000_000_000)
+  expect([status!.revision % 64_000, status!.revision > clockCount(began)]).toEqual([0, true])
 
   const { stdout: lines } = await rxraft(0, 'export', 'word-1', '--peers', peers)
   await writeFile(join(cwd, 'lines'), lines)
@@ -80,6 +83,45 @@ it('a backup is taken while clients write; a new cluster begins with it, and kee
   expect(await told('import', 'lines', '--peers', peers)).toMatchObject({ keys: lines.trimEnd().split('\n').length })
   expect((await rxraft(0, 'export', 'word-1', '--peers', peers)).stdout).toBe(lines)
   await Promise.all(restored.map((one) => one.kill('SIGTERM')))
+}, 240_000)
+
+it('the token of a lock rises at each restore of one backup, and at each recovery of one directory', async () => {
+  const base = await freePortBase()
+  const peers = ids.map((n) => `n${n}=127.0.0.1:${base + 100 + n}/${base + n}`)
+  const rxraft = async (...args: ReadonlyArray<string>): Promise<string> => {
+    const { code, stdout, stderr } = await run([...args, '--peers', peers.join()], { cwd })
+    expect([code, stderr]).toEqual([0, expect.any(String)])
+    return stdout
+  }
+  const tokens: number[] = []
+  /** The servers must come to one revision, although each was restored at its own time. */
+  const lockAt = async (data: string, servers: ReadonlyArray<number>, ...then: ReadonlyArray<string>): Promise<void> => {
+    const urls = servers.map((n) => `http://127.0.0.1:${base + n}`)
+    const flags = (n: number) => ['--id', `n${n}`, '--data', `${data}/n${n}`, '--state', n === 2 ? 'disk' : 'memory']
+    const running = servers.map((n) => start(['serve', ...flags(n), '--peers', peers.join()], { cwd, env: patient }))
+    await until(urls, agree)
+    const env = { RXRAFT_PEERS: peers.join() }
+    tokens.push(Number((await run(['lock', 'job', '--', 'printenv', 'RXRAFT_LOCK_TOKEN'], { cwd, env })).stdout))
+    await until(urls, (all) => all.every(({ revision }) => revision === tokens.at(-1)! + 1))
+    if (then.length > 0) await rxraft(...then)
+    await Promise.all(running.map((one) => one.kill('SIGKILL')))
+  }
+
+  for (const n of ids) await rxraft('init', '--id', `n${n}`, '--data', `old/n${n}`)
+  await lockAt('old', ids, 'backup', 'monday')
+  for (const name of ['first', 'second']) {
+    // The last machine restores in a later second than the others.
+    for (const n of ids) {
+      if (n === 3) await setTimeout(1_000)
+      await rxraft('restore', 'monday', '--id', `n${n}`, '--data', `${name}/n${n}`, '--cluster', name)
+    }
+    await lockAt(name, ids)
+  }
+  for (const name of ['third', 'fourth']) {
+    await rxraft('recover', 'first/n1', `${name}/n1`)
+    await lockAt(name, [1])
+  }
+  expect(tokens.slice(1).map((token, i) => token > tokens[i]!)).toEqual([true, true, true, true])
 }, 240_000)
 
 it('a store on the disk has the same keys after its backup is restored, and after another start', async () => {

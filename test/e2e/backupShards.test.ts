@@ -2,6 +2,7 @@ import { afterAll, afterEach, expect, it, jest } from '@jest/globals'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { clockCount } from '../../src/raft/clockCount.js'
 import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 
 /* The later tests restore the files of the first one, so read the first failure. */
@@ -45,15 +46,17 @@ it('one file has all groups of a sharded store', async () => {
 })
 
 it('the store goes on from that file with fewer machines', async () => {
+  const began = Date.now() - 1_000
   for (const n of ids) await rxraft('restore', 'monday', '--id', `n${n}`, '--peers', peers, '--data', `drill/n${n}`)
   const drill = machines('--data', 'drill')
   await drill.says(/ won term /)
   for (const [key, value] of Object.entries(keys)) expect(await rxraft('get', key)).toBe(value)
   for (const key of Object.keys(keys)) await rxraft('put', `${key}/new`, 'new')
   expect(await rxraft('shards')).toMatch(/^GROUP {2}KEYS +n1 +n2 +n3\n0 .*\n2 +\/users\/ .*\n3 +\/events\/ .*\n4 +\/users\/a\/ .*\n$/)
-  expect(JSON.parse(await rxraft('backup', 'tuesday', '--json'))).toMatchObject({
-    groups: revisions.map((revision) => ({ keys: 2, revision: revision + 1_000_000_001 })),
-  })
+  const { groups } = JSON.parse(await rxraft('backup', 'tuesday', '--json')) as { groups: ReadonlyArray<{ revision: number }> }
+  // Each group begins with the second in which the last machine was restored, and has had one write.
+  expect(groups).toMatchObject(revisions.map(() => ({ keys: 2, revision: groups[0]!.revision })))
+  expect([groups[0]!.revision % 64_000, groups[0]!.revision > clockCount(began)]).toEqual([1, true])
   expect(await rxraft('user', 'list')).toBe('ann\n')
 })
 

@@ -213,7 +213,7 @@ export const aCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   {
     weight: 1,
     arbitrary: fc.record(
-      { _tag: fc.constant('BeginHistory'), id: aHistoryId, anew: fc.boolean(), prefix: anyKey },
+      { _tag: fc.constant('BeginHistory'), id: aHistoryId, anew: fc.oneof(fc.boolean(), natural.map(revision)), prefix: anyKey },
       { requiredKeys: ['_tag', 'id', 'anew'] },
     ),
   },

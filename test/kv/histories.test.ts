@@ -25,11 +25,13 @@ import {
   sessionId,
   type Store,
 } from '../../src/kv/index.js'
+import { anewAt } from '../../src/kv/histories.js'
+import { kindOfCommands } from '../../src/dataKind.js'
 import { aKeyCommand } from './arbitraries.js'
 import { right } from './right.js'
 
 const [h1, h2, h3] = ['1', '2', '3'].map((digit) => historyId(digit.repeat(16))) as [HistoryId, HistoryId, HistoryId]
-const begin = (id: HistoryId, anew = false): BeginHistory => ({ _tag: 'BeginHistory', id, anew })
+const begin = (id: HistoryId, anew: BeginHistory['anew'] = false): BeginHistory => ({ _tag: 'BeginHistory', id, anew })
 const put = (k: string, value = 1): KvCommand => ({ _tag: 'Put', key: key(k), value: Uint8Array.of(value), prevKv: false })
 const inSession = (n: number): Caller => ({ _tag: 'Session', session: sessionId(1), serial: serial(n), firstUnanswered: serial(0) })
 
@@ -180,6 +182,52 @@ describe('a store that ends its history', () => {
         expect(again).toMatchObject({ historyId: h2, revision: anew.revision })
       }),
     )
+  })
+})
+
+describe('a history that begins at a time', () => {
+  const monday = Date.UTC(2027, 0, 4)
+  const { store: copy } = after([begin(h1), put('a')].map((command) => ({ caller: anonymous, command })))
+  const recovered = (from: Store, wallMs: number, version = 9): Store =>
+    after([{ caller: anonymous, command: begin(h2, anewAt(wallMs, version)) }], from).store
+  const restored = (from: Store, wallMs: number): Store => endHistory(from, undefined, wallMs)
+  const ways = Object.entries({ recovered, restored })
+
+  it.each(ways)('has higher revisions than every earlier one, if it is %s', (_, begun) => {
+    const aStep = fc.record({ seconds: fc.integer({ min: 1, max: 100_000 }), source: fc.nat(), way: fc.constantFrom(begun, restored) })
+    fc.assert(
+      fc.property(fc.array(aStep, { maxLength: 8 }), (steps) => {
+        const stores = [copy]
+        let wallMs = monday
+        for (const { seconds, source, way } of steps) {
+          wallMs += seconds * 1_000
+          const next = way({ ...stores[source % stores.length]!, historyId: h1 }, wallMs)
+          // The former cluster has made 60,000 revisions in each second.
+          expect(next.revision).toBeGreaterThan(stores.at(-1)!.revision + 60_000 * seconds)
+          stores.push(next)
+        }
+      }),
+    )
+  })
+
+  it.each(ways)('leaps by a billion if it is %s under a clock that is behind or absurd', (_, begun) => {
+    const later = restored(copy, monday)
+    const leaps = [0, monday - 1_000, monday, Date.UTC(2100, 0)].map((wallMs) => begun(later, wallMs).revision - later.revision)
+    expect(leaps).toEqual(Array.from(leaps, () => 1_000_000_000))
+  })
+
+  it('is the same store at machines that restore it with the same index, and the latest one has the highest index', () => {
+    const [first, same, next] = [0, 999, 1_000].map((ms) => restored(copy, monday + ms))
+    expect(encodeSnapshot(same!)).toEqual(encodeSnapshot(first!))
+    expect(next!.appliedIndex).toBe(first!.appliedIndex + 1)
+  })
+
+  it('is recovered by a command of the last release, until the log has version 9', () => {
+    expect([anewAt(monday, 8), recovered(copy, monday, 8).revision]).toEqual([true, copy.revision + 1_000_000_000])
+  })
+
+  it('shows that a log is of a key/value store', () => {
+    expect(kindOfCommands([encodeRequest({ caller: anonymous, command: begin(h1, anewAt(monday, 9)) })], 9)).toBe('KeyValue')
   })
 })
 

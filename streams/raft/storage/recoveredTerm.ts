@@ -1,4 +1,5 @@
 import { crc32 } from '../../../src/crc32.js'
+import { clockCount, countsPerMs } from '../../../src/raft/clockCount.js'
 import { maxClockTerm, maxTermLead, type Term, term } from '../../../src/raft/ids.js'
 import { type ClusterVersion, knowsHistories } from '../../../src/raft/state/version.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -19,11 +20,6 @@ export const recoveredTerm = (t: Term, version: ClusterVersion): Term =>
 /** True if one entry may have both terms. A recovery lowers high terms in the log, but not in states and positions. */
 export const mayBeSameTerm = (a: number, b: number): boolean => a === b || Object.values(maxTermKept).includes(Math.min(a, b))
 
-/** 1 January 2026. */
-const epochMs = 1_767_225_600_000
-/** So the clock runs faster than the elections of any cluster raise its term. */
-const termsPerMs = 64
-
 /** A cluster holds no 250,000 elections after one of its backups. An older source leaps as it does in release 0.8.0. */
 const leap = { former: 1_000_000, present: 2 ** 30 }
 
@@ -36,6 +32,6 @@ const leap = { former: 1_000_000, present: 2 ** 30 }
 export const termOfNewHistory = (last: Term, version: ClusterVersion, name: string, wallMs = wallNowOf(defaultClock)()): Term => {
   const [kept, chance] = [recoveredTerm(last, version), crc32(utf8.encode(name))]
   if (!knowsHistories(version)) return term(kept + leap.former + (chance % leap.former))
-  const ofClock = Math.floor(wallMs - epochMs) * termsPerMs + (chance % termsPerMs)
-  return term(ofClock > kept && ofClock < maxClockTerm ? ofClock : kept + leap.present + (chance % leap.former))
+  const ofClock = clockCount(wallMs)
+  return term(ofClock > kept ? ofClock + (chance % countsPerMs) : kept + leap.present + (chance % leap.former))
 }

@@ -1,8 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { anonymous } from '../../../src/kv/command.js'
+import { anewAt } from '../../../src/kv/histories.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import { type Configuration, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { encodeRecoveryEntry } from '../../../src/store/log/entry.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { defaultClock } from '../../base/time/defaultClock.js'
 import type { Identity } from '../../raft/storage/disk/identity.js'
 import type { LogKind } from './logKind.js'
 
@@ -13,9 +17,10 @@ export const historyName = ({ clusterId, incarnation, group }: Identity): string
  * The commands that follow a log which may have lost entries. After them, the sessions and revisions that clients know
  * get no second meaning. Any other state machine would fail at such a command. `name` is that of `historyName`.
  */
-export const newHistory = (kind: LogKind, name: string): ReadonlyArray<Uint8Array> => {
+export const newHistory = (kind: LogKind, name: string, configuration: Configuration): ReadonlyArray<Uint8Array> => {
   if (kind === 'Store') return [encodeRecoveryEntry(randomBytes(32).toString('base64url'))]
   if (kind !== 'KeyValue') return []
   const id = historyId(createHash('sha256').update(name).digest('hex').slice(0, 16))
-  return [encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew: true } })]
+  const anew = anewAt(wallNowOf(defaultClock)(), stateMachineVersionOf(configuration))
+  return [encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew } })]
 }

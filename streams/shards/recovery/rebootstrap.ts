@@ -1,6 +1,7 @@
 import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { noAuth } from '../../../src/kv/auth/state.js'
 import { divisionVersion } from '../../../src/kv/division/commands.js'
+import { anewAt } from '../../../src/kv/histories.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import { type Configuration, type NewVoter, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
@@ -17,16 +18,17 @@ export interface Rebootstrap {
 }
 
 /** The replica keeps its whole log, and is the only member. */
-export const rebootstrap = (shards: ShardMap, group: number, founder: NewVoter, random: () => number): Rebootstrap => {
+export const rebootstrap = (shards: ShardMap, group: number, founder: NewVoter, random: () => number, wallMs: number): Rebootstrap => {
   const { keys, prefix, refounded } = groupIn(shards, group)!
   const configuration = votersOnly([founder])
-  // The log may have lost entries. So the revisions and sessions that clients know get no second meaning.
-  const anew = encoded({ _tag: 'BeginHistory', id: historyId(randomId(random)), anew: true, prefix })
-  const commands = keys === 'Held' ? [anew, ...knownToMap(shards, group)] : []
+  const id = historyId(randomId(random))
   const fill: Fill = (made, former) => {
     const stateMachineVersion = stateMachineVersionOf(former.recovered.log.configuration)
     const source = { recovered: former.recovered, snapshots: former.snapshots! }
     const members = stateMachineVersion === 1 ? configuration : { ...configuration, stateMachineVersion }
+    // The log may have lost entries. So the revisions and sessions that clients know get no second meaning.
+    const anew = encoded({ _tag: 'BeginHistory', id, anew: anewAt(wallMs, stateMachineVersion), prefix })
+    const commands = keys === 'Held' ? [anew, ...knownToMap(shards, group)] : []
     const conceding = keys === 'Held' && stateMachineVersion >= divisionVersion ? giving('ConcedeKeys', shards, group) : []
     return copyInto(made, source, members, [...commands, ...conceding], refounded?.term)
   }

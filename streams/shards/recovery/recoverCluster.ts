@@ -96,7 +96,10 @@ export const recoverCluster = (
   const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
   const commandsOf = (old: OpenDisk, identity: Identity, kind: LogKind, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
     const { group = rootGroup } = identity
-    const anew = (): ReadonlyArray<Uint8Array> => [...newHistory(kind, historyName(identity)), ...given(group)]
+    const anew = (): ReadonlyArray<Uint8Array> => [
+      ...newHistory(kind, historyName(identity), old.recovered.log.configuration),
+      ...given(group),
+    ]
     if (sharded === null) return anew()
     if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(identity.id, sharded)), ...given(group)]
     // A group without keys has no history yet. Its first leader begins one, with its prefix.
@@ -114,7 +117,7 @@ export const recoverCluster = (
   }
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(former, changed)
-    const first = [...newHistory('KeyValue', historyName(identity)), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
+    const first = [...newHistory('KeyValue', historyName(identity), configuration), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
     const empty = emptyRoot(shards, configuration)
     const begins = termOfNewHistory(empty.recovered.log.lastTerm, versionOf(configuration), historyName(identity))
     const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, empty, configuration, first, begins), more)

@@ -22,14 +22,15 @@ export interface GroupWith extends Pick<Bootstrap, 'configuration'> {
 
 /** The contents of a new data directory whose cluster begins with a snapshot. */
 export interface BootstrapWith extends Bootstrap {
-  /** It is the same on every server of the cluster. */
   readonly snapshot: FirstSnapshot
   readonly groups?: ReadonlyArray<GroupWith>
 }
 
 /**
- * Makes the data directory of a new server, as `bootstrap` does, but its log begins after a snapshot. Make every server
- * of the cluster with the same snapshot and the same configuration: each takes its own log for that of the others.
+ * Makes the data directory of a new server, as `bootstrap` does, but its log begins after a snapshot. Give every server
+ * of the cluster the same configuration. Snapshots with the same index must be equal, because each server takes its own
+ * log for that of the others. If the indexes differ, the first election needs every vote and so chooses the highest one.
+ * That server then sends its snapshot to the others.
  *
  * Errors and `InvalidOption` are those of `bootstrap`, and those of the snapshots.
  */
