@@ -59,8 +59,6 @@ export class Process {
   words: string[] = []
   /** True once a snapshot has replaced words that it had applied. */
   hasLostWords = false
-  /** True once it has led on, although an answer has named a commit of its term that it does not know. */
-  hasOverheardCommit = false
   /** Null once it has stopped. */
   server: Server | null = null
   stopReason: string | undefined
@@ -68,6 +66,8 @@ export class Process {
   readonly reports: string[] = []
   /** The words that it has applied. The search takes them out. */
   readonly commits: Commit[] = []
+  /** Its steps. The search takes them out. */
+  readonly steps: Inspection[] = []
   /** The packets that it has sent. The network takes them out. */
   readonly outbox: Packet[] = []
   private readonly inputs: [atMs: number, input: Input][] = []
@@ -113,7 +113,7 @@ export class Process {
     )
     this.raft.rejected$.subscribe(({ reason }) => this.reports.push(reason))
     this.raft.inspect$.subscribe(({ after }) => (this.server = this.stopReason === undefined ? after : null))
-    this.raft.inspect$.subscribe((step) => (this.hasOverheardCommit ||= overhearsCommit(step)))
+    this.raft.inspect$.subscribe((step) => this.steps.push(step))
     this.raft.stopped$.subscribe((reason) => {
       this.server = null
       this.stopReason = reason._tag
@@ -133,6 +133,7 @@ export class Process {
     process.scheduler.runUntil(nowMs)
     process.outbox.length = 0
     process.commits.length = 0
+    process.steps.length = 0
     return process
   }
 
@@ -189,12 +190,6 @@ export class Process {
     const process = { lifetime: new Subscription(), enter: (work: () => void) => work(), random }
     return new SimulatedPort(id, id, process as never, this.scheduler, { network: network as never, observer: { unreachable: 0 } })
   }
-}
-
-const overhearsCommit = ({ event, after, effects }: Inspection): boolean => {
-  if (event._tag !== 'Received' || event.message._tag !== 'AppendEntriesReply' || after.role._tag !== 'Leader') return false
-  const { conflict } = event.message
-  return conflict?.term === after.currentTerm && conflict.index > after.commitIndex && !effects.some(({ _tag }) => _tag === 'Ignored')
 }
 
 /** A process that is made again must have the same run. */

@@ -1,6 +1,10 @@
 import { voterSets } from '../../../src/raft/state/configuration.js'
+import type { Log } from '../../../src/raft/state/log.js'
+import type { Inspection } from '../../../streams/raft/loop/run.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
+import { utf8 } from '../../../streams/raft/wire/codec.js'
+import { overlookedIn } from './comparisons.js'
 import { type Copy, ids, type Machine, Machines } from './machines.js'
 import { isPrefix, type Process } from './process.js'
 
@@ -13,6 +17,7 @@ export const rules = {
   sameStates: 'no two ready servers have different states',
   named: 'a server with another state is named',
   keepsCommitted: 'no snapshot replaces what a server has committed',
+  compares: 'no follower passes over a differing entry that it and its leader both hold',
   stepsDown: 'a leader steps down when it hears of a commit that it has forgotten',
   asksPeers: 'an only voter leads only when one of its peers has answered',
   noFalseAlarm: 'without copies, all servers get ready and report nothing',
@@ -47,6 +52,10 @@ class Search {
   hasMetLimit = false
   /** The term of each word that a server has applied. */
   private readonly terms = new Map<string, number>()
+  /** The words that a follower has overlooked at an election. */
+  private readonly overlooked = new Set<string>()
+  /** The logs at the end of the last tick, when the packets left that arrive now. */
+  private logs = new Map<string, Log | undefined>()
   private readonly random: () => number
   private readonly copies = new Map<Machine, Copy[]>()
   private words = 0
@@ -57,7 +66,11 @@ class Search {
   ) {
     this.random = seeded(Math.imul(seed, 0x9e3779b1) + kinds.indexOf(kind))
     this.machines = new Machines(this.random)
-    this.machines.onTick = () => this.machines.processes.forEach((process) => this.checkProcess(process))
+    this.machines.onTick = () => {
+      const { processes } = this.machines
+      for (const process of processes) this.checkProcess(process)
+      this.logs = new Map(processes.map(({ origin, server }) => [origin.id, server?.log]))
+    }
   }
 
   run(): void {
@@ -152,9 +165,18 @@ class Search {
     if (stopReason !== undefined && stopReason !== 'NetworkFailed') this.fail(rules.noCrash, process.reports.at(-1)!)
     // After a revert with memory, a snapshot of the same term may replace committed entries.
     if (hasLostWords && this.kind !== 'memory') this.fail(rules.keepsCommitted, `${id} has lost words that it had applied`)
-    if (process.hasOverheardCommit) this.fail(rules.stepsDown, `${id} leads on`)
+    for (const step of process.steps.splice(0)) this.checkStep(step)
     const leadsAlone = server?.role._tag === 'Leader' && voterSets(server.log.configuration).flat().length === 1
     if (leadsAlone && peers.length === 3 && !process.hasHeardOthers) this.fail(rules.asksPeers, `${id} leads, and has heard nobody`)
+  }
+
+  private checkStep(step: Inspection): void {
+    const { id, log } = step.before
+    if (overhearsCommit(step)) this.fail(rules.stepsDown, `${id} leads on`)
+    const overlooked = overlookedIn(step, (leader) => this.logs.get(leader))
+    if (overlooked === null) return
+    if (overlooked.isAtElection && this.kind === 'memory') this.overlooked.add(utf8.decode(log.at(overlooked.index)!.command))
+    else this.fail(rules.compares, `${id} accepts another entry ${overlooked.index} by its term`)
   }
 
   private checkEnd(): void {
@@ -176,12 +198,13 @@ class Search {
   }
 
   /**
-   * The limit in docs/guarantees.md: a reverted leader has appended a second word at one index of its old term, and
-   * compaction may have prevented their comparison.
+   * The limit in docs/guarantees.md: a reverted leader has appended a second word at one index of its old term. The rule
+   * `compares` leaves two ways for that to pass: a log was compacted, or the logs met at an election.
    */
   private isWithinLimit(one: Process, other: Process, at: number): boolean {
     const [a, b] = [one, other].map(({ words }) => this.terms.get(words[at]!))
-    return this.kind === 'memory' && a !== undefined && a === b && one.origin.snapshotEvery < one.words.length
+    const isOverlooked = [one, other].some(({ words }) => words.slice(at).some((word) => this.overlooked.has(word)))
+    return this.kind === 'memory' && a !== undefined && a === b && (isOverlooked || one.origin.snapshotEvery < one.words.length)
   }
 
   private fail(rule: Violation['rule'], why: string): void {
@@ -195,6 +218,13 @@ class Search {
     })
     this.story.push(`${String(this.machines.nowMs).padStart(6)}  ${what.padEnd(44)}  ${states.join('  ')}`)
   }
+}
+
+/** True if a leader leads on, although an answer names a commit of its term that it does not know. */
+const overhearsCommit = ({ event, after, effects }: Inspection): boolean => {
+  if (event._tag !== 'Received' || event.message._tag !== 'AppendEntriesReply' || after.role._tag !== 'Leader') return false
+  const { conflict } = event.message
+  return conflict?.term === after.currentTerm && conflict.index > after.commitIndex && !effects.some(({ _tag }) => _tag === 'Ignored')
 }
 
 const reportsOf = ({ reports, health }: Process): ReadonlyArray<string> => [
