@@ -56,6 +56,16 @@ const changed = (a: Server, b: Server): number =>
   (a.isInDoubt === b.isInDoubt ? 0 : parts.isInDoubt)
 
 /**
+ * A server in doubt installs its leader's snapshot even if its log has the last included entry. It must then keep all
+ * later entries (Figure 13, 6), because they may have counted for a majority.
+ */
+const installsInDoubt = ({ isInDoubt, log, snapshots: { receiving } }: Server, after: Server): boolean =>
+  isInDoubt === true &&
+  receiving?.base === after.log.base &&
+  log.termAt(receiving.base.index) === receiving.base.term &&
+  after.log.lastIndex === log.lastIndex
+
+/**
  * The properties that hold after every step, each with its name.
  *
  * @example
@@ -116,10 +126,9 @@ export const invariants: ReadonlyArray<Invariant> = [
   },
   {
     name: 'what the state machine was not given is forgotten only for a leader’s snapshot, with all the log (§7)',
-    reads: ['log', 'applyingIndex', 'isInDoubt'],
-    // A server in doubt keeps the entries after that snapshot.
+    reads: ['log', 'applyingIndex', 'isInDoubt', 'snapshots'],
     holds: (a, b) =>
-      b.log.base.index <= a.applyingIndex || a.log.base === b.log.base || b.log.base.index === b.log.lastIndex || a.isInDoubt === true,
+      b.log.base.index <= a.applyingIndex || a.log.base === b.log.base || b.log.base.index === b.log.lastIndex || installsInDoubt(a, b),
   },
   {
     name: 'lastApplied and applyingIndex never decrease',

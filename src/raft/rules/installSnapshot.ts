@@ -76,7 +76,8 @@ export const snapshotInstalled = (server: ServerDraft, receiving: Receiving, siz
   // The server's own snapshot in progress is older: it covers committed entries, and those end before this snapshot's
   // last.
   server.snapshots = snapshots.with({ current: { ref, size }, receiving: null, taking: null })
-  // 7. Discard the entire log. A server in doubt gets here with the same term too, and keeps the later entries (6).
+  // 7. Discard the entire log. A server in doubt gets here even if it has the last included entry. It keeps the later
+  // entries (6), because they may have counted for a majority.
   server.log = logFrom(base, log.termAt(base.index) === base.term ? log.from(after(base.index)) : [])
   server.isInDoubt = undefined
   server.writeProgress = writeProgress.truncate(commitIndex)
@@ -102,9 +103,8 @@ const holds = ({ commitIndex, log, isInDoubt }: ServerDraft, { index, term }: Lo
 
 /**
  * 6. "If existing log entry has same index and term as snapshot's last included entry, retain log entries following it
- *    and reply." The
- * entries before it stay too: they are equal, and the state machine goes on with them. An own snapshot replaces them
- * later.
+ *    and reply." The entries before it stay too: they are equal, and the state machine goes on with them. An own
+ *    snapshot replaces them later.
  */
 const alreadyHeld = (
   server: ServerDraft,

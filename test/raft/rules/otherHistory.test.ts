@@ -1,9 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import fc from 'fast-check'
+import { of } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type Incarnation, logIndex, maxClockTerm, maxTerm, maxTermLead, maxTermStep, term } from '../../../src/raft/ids.js'
-import { checkedStep } from '../../../src/raft/invariants.js'
+import { checkedStep, invariants } from '../../../src/raft/invariants.js'
 import { Message } from '../../../src/raft/messages.js'
 import { refusedLeader } from '../../../src/raft/rules/otherHistory.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
@@ -12,6 +13,8 @@ import { contradicts } from '../../../src/raft/state/contradiction.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Step } from '../../../src/raft/step.js'
 import { decodeMessage, encodeMessage } from '../../../streams/raft/wire/message.js'
+import { checking } from '../../../streams/testing/checkers/checker.js'
+import { inOrder } from '../../../streams/testing/checkers/inOrder.js'
 import { after, appendEntries, appendEntriesReply, candidate, entries, entry, follower, type Given, installSnapshot } from '../servers.js'
 import {
   leader,
@@ -219,11 +222,49 @@ describe('a machine that was reverted with its memory', () => {
   })
 })
 
-it('a former leader takes a snapshot in place of entries that it cannot compare, and keeps the later ones', () => {
-  const reverted = after(draws(leader()), proposed(1, 'a', 'b', 'c'), persisted(2))
-  const chunk = received(installSnapshot({ term: 2, lastIncludedIndex: 2, lastIncludedTerm: 1, data: 'ax' }))
-  const { server, effects } = on(reverted, chunk, persisted(3), snapshotStored(1, 2), persisted(4))
-  expect([server.log.base.index, [...server.log], effects.map(({ _tag }) => _tag)]).toEqual([2, [entry(1, 'c')], ['Restore']])
+describe('a former leader that gets a snapshot of entries which it cannot compare', () => {
+  const reverted = after(draws(leader()), proposed(1, 'a', 'b', 'c', 'd'), persisted(2))
+  const storing = (lastIncludedTerm: number): Server =>
+    after(reverted, received(installSnapshot({ term: 2, lastIncludedIndex: 2, lastIncludedTerm, data: 'ax' })), persisted(3))
+  const before = storing(1)
+  const installed = on(before, snapshotStored(1, 2))
+  const writeIn = ({ effects }: Step) => effects.flatMap((effect) => (effect._tag === 'Persist' ? effect.write : []))[0]
+
+  it('takes that state, and keeps the later entries in memory and on the disk (Figure 13, 6)', () => {
+    const { server, effects } = on(installed.server, persisted(4))
+    expect([server.log.base.index, [...server.log], server.writeProgress.index]).toEqual([2, [entry(1, 'c'), entry(1, 'd')], 4])
+    expect(effects.map(({ _tag }) => _tag)).toEqual(['Restore'])
+    expect(writeIn(installed)).toMatchObject({ snapshot: { keepsSuffix: true }, truncateFrom: null, entries: [] })
+  })
+
+  it('confirms only the snapshot, and compares the later entries when they come', () => {
+    expect([answerOf(installed), installed.server.commitIndex]).toMatchObject([{ matchIndex: 2 }, 2])
+    const other = appendEntries({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: [entry(1, 'other')] })
+    expect(ignoredIn(on(installed.server, persisted(4), received(other)))).toEqual(['ReplacesCommitted'])
+  })
+
+  it('discards its whole log if the last included entry has another term (Figure 13, 7)', () => {
+    const stepped = on(storing(2), snapshotStored(1, 2))
+    expect([[...stepped.server.log], writeIn(stepped)]).toMatchObject([[], { snapshot: { keepsSuffix: false } }])
+  })
+
+  const { log } = installed.server
+  const otherTerm = storing(2)
+  it.each<readonly [what: string, isAllowed: boolean, before: Server, log: Server['log']]>([
+    ['that step', true, before, log],
+    ['the same step without doubt', false, { ...before, isInDoubt: undefined }, log],
+    ['a snapshot that no leader has sent', false, { ...before, snapshots: before.snapshots.with({ receiving: null }) }, log],
+    ['the loss of a later entry', false, before, log.truncateFrom(logIndex(4))],
+    ['later entries after another term', false, otherTerm, logFrom(otherTerm.snapshots.receiving!.base, entries(2, 2))],
+  ])('the invariant and the checker judge %s', (_, isAllowed, before, log) => {
+    const step = { at: 0, event: snapshotStored(1, 2), before, after: { ...installed.server, log }, effects: [] }
+    const violations: unknown[] = []
+    of(step)
+      .pipe(checking(inOrder))
+      .subscribe((violation) => violations.push(violation))
+    const { holds } = invariants.find(({ reads }) => reads.includes('isInDoubt'))!
+    expect([holds(before, step.after), violations.length === 0]).toEqual([isAllowed, isAllowed])
+  })
 })
 
 describe('a copy with a lower run number', () => {
