@@ -1,3 +1,5 @@
+import { otherHistoryText } from '../../src/raft/autopilot/otherHistories.js'
+import { refusedLeader } from '../../src/raft/rules/otherHistory.js'
 import { isVoter, membersOf, noMembers } from '../../src/raft/state/configuration.js'
 import { present } from '../base/rx/present.js'
 import type { Gateway } from '../kv/gateway/gateway.js'
@@ -23,11 +25,18 @@ interface HealthSources {
   readonly whyNotReady: () => string | null
 }
 
+/** What to do about the leader that this server has refused; null if it has refused none. */
+export const otherHistoryOf = ({ state$ }: Pick<Raft, 'state$'>): string | null => {
+  const state = present(state$)
+  const leader = state === null ? null : refusedLeader(state)
+  return leader === null ? null : otherHistoryText(state!.id, [leader])
+}
+
 export const serverHealth = ({ server, groups, whyNotReady }: HealthSources, gateway: Pick<Gateway, 'leader'>): ServerHealth => {
   const configuration = present(server.raft.configuration$) ?? noMembers
   return {
     isLive: present((groups ?? server).raft.stopped$) === null,
-    reason: whyNotReady(),
+    reason: whyNotReady() ?? otherHistoryOf(server.raft),
     leader: gateway.leader(),
     isLearner: membersOf(configuration).some((member) => member.id === server.id && !isVoter(configuration, member)),
     isOutvoted: server.isOutvoted(),

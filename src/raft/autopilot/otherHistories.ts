@@ -9,18 +9,19 @@ import { type AutopilotState, hasData } from './state.js'
 import { namesText, type Status } from './status.js'
 import { keptMs, recentMs } from './timing.js'
 
-/* What a replica knows of histories that cannot be its own: from a leader that it has refused, and from statuses. */
+/* A replica learns of another history in two ways: it refuses a leader, or it hears a status that contradicts its log. */
 
-/** A new directory is not the only voter, although it may read the log of a time when its name was. */
+/** The incarnation must match too, because a new directory may replay an old log in which its name was the only voter. */
 export const isOnlyVoter = ({ id, incarnation, log: { configuration } }: Pick<Server, 'id' | 'incarnation' | 'log'>): boolean =>
   isVoter(configuration, { id, incarnation }) && voterSets(configuration).every((voters) => voters.length === 1 && voters[0] === id)
 
 /**
- * The other names in `peers`, without those that the log records as removed. A founder that is no member was removed
- * too, perhaps by a release that did not record names.
+ * The other names in `peers`, without those that the log records as removed. A founder that is not a member counts as
+ * removed too, because older logs do not record removed names.
  *
- * The latest configuration counts, because a commitIndex may be behind for as long as nobody leads. An only voter loses
- * nothing by that: its own disk commits the entry, and the former voters have committed the joint one before it (§6).
+ * The latest configuration counts even if it is not known to be committed, because the commitIndex cannot advance while
+ * nobody leads. That is safe for an only voter. Its own disk commits that configuration, and the former voters have
+ * already committed the joint configuration before it (§6).
  */
 export const countedPeers = ({ settings, server, record }: AutopilotState): ReadonlyArray<NodeId> => {
   const { configuration } = server.log
@@ -29,29 +30,38 @@ export const countedPeers = ({ settings, server, record }: AutopilotState): Read
   return [...settings.peers.keys()].filter((id) => id !== server.id && (members(configuration).includes(id) || !former.includes(id)))
 }
 
-/** `OtherHistory` if this replica must not serve because of one, `OtherHistoryHeard` if it serves on, or else null. */
+/** `OtherHistory` if another history keeps this replica from serving, `OtherHistoryHeard` if it serves on, or else null. */
 export const otherHistoryAt = (state: AutopilotState): Condition | null => {
   const { server } = state
   const leader = refusedLeader(server)
   const heard = heardOfOtherHistories(state)
   const others = leader === null ? heard.map(({ id }) => id).toSorted() : [leader]
   if (others.length === 0) return null
-  const cause = `${server.id} has another history than ${namesText(others)}, because a directory was restored or a machine was reverted.`
-  // A leader that runs from a copy is refused before its entries are seen.
+  // The messages of a leader that runs from a copy are ignored, so only its status shows its history.
   const isLeftOut = leaderOf(server) === null && heard.some(({ failureTolerance }) => failureTolerance !== null)
   return leader !== null || isLeftOut || isOnlyVoter(server)
-    ? { _tag: 'OtherHistory', message: `${cause} ${server.id} keeps its data, and serves nothing. ${remedy}` }
-    : { _tag: 'OtherHistoryHeard', message: `${cause} The two never mix. ${remedy}` }
+    ? { _tag: 'OtherHistory', message: otherHistoryText(server.id, others) }
+    : { _tag: 'OtherHistoryHeard', message: `${causeText(server.id, others)} The two never mix. ${remedy}` }
 }
+
+/** Why the server `id` does not serve, and what to do. */
+export const otherHistoryText = (id: NodeId, others: ReadonlyArray<NodeId>): string =>
+  `${causeText(id, others)} ${id} keeps its data, and serves nothing. ${remedy}`
+
+const causeText = (id: NodeId, others: ReadonlyArray<NodeId>): string =>
+  `${id} has another history than ${namesText(others)}, because a directory was restored or a machine was reverted.`
 
 const remedy =
   'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and move their ' +
   'directories away: `rxraft recover` can read the writes in them, on a machine that cannot reach the cluster. Then start those ' +
   'replicas empty (docs/lost-data.md#two-histories).'
 
-/** An only voter waits while it hears them, so it goes by recent statuses. Other replicas probe seldom. */
+/**
+ * An only voter waits as long as it hears of another history, so only recent statuses count for it. Other replicas
+ * seldom probe, so older statuses count for them too.
+ */
 const heardOfOtherHistories = (state: AutopilotState): ReadonlyArray<Status> => {
-  // A new directory under a name replaces what the former one has said.
+  // If a name has a new directory, its status replaces the status of the former directory.
   const newest = new Map(heardWithin(state, isOnlyVoter(state.server) ? recentMs : keptMs).map((status) => [status.id, status]))
   return [...newest.values()].filter((status) => isOfOtherHistory(status, state))
 }

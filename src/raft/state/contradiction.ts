@@ -1,10 +1,12 @@
+import { areSameBytes } from '../../platform.js'
 import { after, type LogIndex, type Term } from '../ids.js'
 import type { Entry } from './entry.js'
 import type { Log, LogBase } from './log.js'
 
 /*
- * Whether another log lacks what is committed here. An index and a term name one log (§5.3), and terms never fall in a
- * log. So one entry of the other log can prove that, also beyond the end of this log or below its snapshot.
+ * Another log contradicts this one if it cannot hold all entries that are committed here. One entry of the other log can
+ * prove a contradiction, because an index and a term name one log (§5.3). Terms never fall in a log, so the proof also
+ * works beyond the end of this log and below its snapshot.
  */
 
 /** A log, and how much of it is known to be committed. */
@@ -13,39 +15,32 @@ interface Committed {
   readonly commitIndex: LogIndex
 }
 
-/** True if no log with this term at this index can have all that is committed here. */
+/** True if a log that has this term at this index contradicts this log. */
 export const contradicts = ({ log, commitIndex }: Committed, index: LogIndex, term: Term): boolean => {
   if (index > commitIndex) return term < log.termAt(commitIndex)!
   return index < log.base.index ? excludes(log.base, index, term) : term !== log.termAt(index)
 }
 
-/** The same for the log that a snapshot with this base has replaced. */
+/** True if the log behind a snapshot with this base contradicts this log. */
 export const contradictsBase = (own: Committed, base: LogBase): boolean =>
   own.commitIndex < base.index ? excludes(base, own.commitIndex, own.log.termAt(own.commitIndex)!) : contradicts(own, base.index, base.term)
 
 /**
- * The same for the entries after `prev`. A machine that was reverted with its memory goes on in its old term, so an
- * entry that comes a second time must also have the same bytes. New entries cost nothing.
+ * True if these entries, which follow `prev`, contradict this log. A machine that was reverted with its memory goes on in
+ * its old term. So an entry that comes a second time must also have the same bytes. New entries are not compared.
  */
 export const contradictsEntries = (own: Committed, prev: LogIndex, entries: ReadonlyArray<Entry>): boolean => {
   const overlap = Math.min(entries.length, own.log.lastIndex - prev)
   for (let i = 0; i < overlap; i++) {
     const [index, entry] = [after(prev, i + 1), entries[i]!]
     const held = own.log.at(index)
-    if (contradicts(own, index, entry.term) || (held?.term === entry.term && !hasSameBytes(held, entry))) return true
+    if (contradicts(own, index, entry.term) || (held?.term === entry.term && !areSameBytes(held.command, entry.command))) return true
   }
   return false
 }
 
-/** True if the log that ends in `base` had no entry of this term at this index. */
+/** True if `base` proves that its compacted log had another term at this index. */
 const excludes = (base: LogBase, index: LogIndex, term: Term): boolean => {
   const start = base.starts?.findLast(([first]) => first <= index)
   return start === undefined ? term > (base.starts?.[0]?.[1] ?? base.term) : term !== start[1]
-}
-
-const hasSameBytes = ({ command: a }: Entry, { command: b }: Entry): boolean => {
-  if (a === b) return true
-  if (a.length !== b.length) return false
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
-  return true
 }

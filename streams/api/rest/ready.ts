@@ -12,7 +12,7 @@ import { isFailure } from '../../kv/reply.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { alarmsOf, failureOf } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
-import { serverHealth } from '../health.js'
+import { otherHistoryOf, serverHealth } from '../health.js'
 import type { HttpContext } from './httpContext.js'
 import { noLeader, notRunning, refused } from './refused.js'
 import { answerOf } from './outcome.js'
@@ -49,8 +49,8 @@ export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const { server } = options
   if (closing$.value) return of(notRunning())
   if (machine !== null) return machineReady(context, machine)
-  if (server.store().historyId === null) {
-    // Its store is not read yet, or has not begun. An autopilot knows what it waits for.
+  if (server.store().historyId === null || otherHistoryOf(server.raft) !== null) {
+    // No read could succeed. An autopilot knows what a store that has not begun waits for.
     const { reason } = serverHealth(options, gateway)
     return of(reason === null ? notRunning() : notReady(reason))
   }
@@ -86,6 +86,8 @@ const machineReady = ({ gateway, options: { scheduler } }: HttpContext, machine:
   const [failure] = servers.flatMap((server) => (failureOf(server) === null ? [] : [server.group]))
   if (failure !== undefined)
     return of(problem(503, 'ReplicaStopped', `The replica of group ${failure} has stopped. \`rxraft status\` and the log say why.`))
+  const [otherHistory] = [machine, ...servers].flatMap(({ raft }) => otherHistoryOf(raft) ?? [])
+  if (otherHistory !== undefined) return of(notReady(otherHistory))
   const shards = present(machine.map$) ?? noMap
   const voting = servers.filter(({ group }) => {
     const known = groupIn(shards, group)

@@ -26,7 +26,7 @@ const askedAt = async (
     id: 'n1',
     store: () => ({ alarms }),
     isOutvoted: () => isOutvoted,
-    raft: { configuration$: of(configuration), stopped$: NEVER },
+    raft: { configuration$: of(configuration), stopped$: NEVER, state$: NEVER },
   }
   const health = () => serverHealth({ server: server as never, whyNotReady: () => reason ?? null }, gateway)
   const [root = '', query] = path.split('?')
