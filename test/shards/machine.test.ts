@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Observable } from 'rxjs'
+import { clockCount } from '../../src/raft/clockCount.js'
 import { key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap, votersOf } from '../../src/shards/map.js'
@@ -143,6 +144,17 @@ describe('a group that has lost its majority', () => {
     const holders = [...servers.keys()].filter((id) => server(id).server(group) !== undefined)
     expect(holders.sort()).toEqual(groupIn(map(), group)!.wanted)
     for (const id of holders) expect(['kept', 'lost', 'new'].map((name) => has(id, group, prefix + name))).toEqual([true, false, true])
+  })
+
+  it('goes on with a revision from the clock', () => {
+    const { server, crash, ask, map, run, any, scheduler } = begun(5)
+    const [left, ...lost] = groupIn(map(), 2)!.wanted as [string, string, string]
+    const wallMs = Date.UTC(2027, 0, 4)
+    Object.assign(scheduler, { wallNow: () => wallMs })
+    lost.forEach(crash)
+    run(5_000)
+    expect(ask(any().recover({ group: 2 })).end).toBe('done')
+    expect(server(left).server(2)!.store().revision).toBe(clockCount(wallMs))
   })
 
   it('does not serve keys again that it gave away after the end of the remaining log', () => {

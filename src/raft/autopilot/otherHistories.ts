@@ -9,9 +9,9 @@ import { type AutopilotState, hasData } from './state.js'
 import { namesText, type Status } from './status.js'
 import { keptMs, recentMs } from './timing.js'
 
-/* A replica learns of another history in two ways: it refuses a leader, or it hears a status that contradicts its log. */
+/* A replica learns of another history when it refuses a leader, or hears a status that contradicts its log. */
 
-/** The incarnation must match too, because a new directory may replay an old log in which its name was the only voter. */
+/** The incarnation must match too. A new directory may replay an old log in which its name was the only voter. */
 export const isOnlyVoter = ({ id, incarnation, log: { configuration } }: Pick<Server, 'id' | 'incarnation' | 'log'>): boolean =>
   isVoter(configuration, { id, incarnation }) && voterSets(configuration).every((voters) => voters.length === 1 && voters[0] === id)
 
@@ -30,7 +30,7 @@ export const countedPeers = ({ settings, server, record }: AutopilotState): Read
   return [...settings.peers.keys()].filter((id) => id !== server.id && (members(configuration).includes(id) || !former.includes(id)))
 }
 
-/** `OtherHistory` if another history keeps this replica from serving, `OtherHistoryHeard` if it serves on, or else null. */
+/** `OtherHistory` if another history keeps this replica from serving, `OtherHistoryHeard` if it serves, or null. */
 export const otherHistoryAt = (state: AutopilotState): Condition | null => {
   const { server } = state
   const leader = refusedLeader(server)

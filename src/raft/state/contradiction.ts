@@ -4,9 +4,9 @@ import type { Entry } from './entry.js'
 import type { Log, LogBase } from './log.js'
 
 /*
- * Another log contradicts this one if it cannot hold all entries that are committed here. One entry of the other log can
- * prove a contradiction, because an index and a term name one log (§5.3). Terms never fall in a log, so the proof also
- * works beyond the end of this log and below its snapshot.
+ * Another log contradicts this one if it cannot hold all entries that are committed here. One entry of the other log
+ * can prove a contradiction, because an index and a term name one log (§5.3). Terms never fall in a log, so the proof
+ * also works beyond the end of this log and below its snapshot.
  */
 
 /** A log, and how much of it is known to be committed. */
@@ -26,8 +26,8 @@ export const contradictsBase = (own: Committed, base: LogBase): boolean =>
   own.commitIndex < base.index ? excludes(base, own.commitIndex, own.log.termAt(own.commitIndex)!) : contradicts(own, base.index, base.term)
 
 /**
- * True if these entries, which follow `prev`, contradict this log. A machine that was reverted with its memory goes on in
- * its old term. So an entry that comes a second time must also have the same bytes. New entries are not compared.
+ * True if these entries, which follow `prev`, contradict this log. A machine that was reverted with its memory goes on
+ * in its old term. So an entry that comes a second time must also have the same bytes. New entries are not compared.
  */
 export const contradictsEntries = (own: Committed, prev: LogIndex, entries: ReadonlyArray<Entry>): boolean => {
   const overlap = Math.min(entries.length, own.log.lastIndex - prev)

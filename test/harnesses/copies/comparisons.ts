@@ -1,6 +1,7 @@
-import { after, type LogIndex } from '../../../src/raft/ids.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
 import { areSameBytes } from '../../../src/platform.js'
 import type { Log } from '../../../src/raft/state/log.js'
+import { leaderOf } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../../streams/raft/loop/run.js'
 
 /*
@@ -12,20 +13,23 @@ import type { Inspection } from '../../../streams/raft/loop/run.js'
 /** A follower has accepted a request, although its previous entry differs from the leader's. */
 export interface Overlooked {
   readonly index: LogIndex
-  /** It is the last entry before the leader's term, and the follower had no reason to doubt its own. */
+  /** It is the follower's first request of a new leader, and the follower had no reason to doubt its entries. */
   readonly isAtElection: boolean
 }
 
 /** `sender` gives the log from which a request was sent. Null if the step has overlooked nothing. */
 export const overlookedIn = ({ event, before, effects }: Inspection, sender: (id: string) => Log | undefined): Overlooked | null => {
   if (event._tag !== 'Received' || event.message._tag !== 'AppendEntries') return null
-  const { from, term, prevLogIndex: index, prevLogTerm } = event.message
+  const { from, term, prevLogIndex: index } = event.message
   // An answer that names a forgotten commit deposes the leader.
   const isAccepted = effects
     .flatMap((effect) => (effect._tag === 'Send' ? effect.message : []))
     .some((answer) => answer._tag === 'AppendEntriesReply' && answer.success && answer.conflict === null)
+  // The follower's last committed entry is still to come, and is then compared.
+  if (index < before.commitIndex) return null
   const [held, sent] = [before.log.at(index), sender(from)?.at(index)]
   if (!isAccepted || !held || !sent || areSameBytes(held.command, sent.command)) return null
   const hasDoubt = before.isInDoubt === true || (before.role._tag === 'Leader' && before.commitIndex < before.log.lastIndex)
-  return { index, isAtElection: !hasDoubt && prevLogTerm < term && sender(from)!.termAt(after(index)) === term }
+  const isFirst = before.log.lastTerm < term && (before.currentTerm < term || leaderOf(before) !== from)
+  return { index, isAtElection: !hasDoubt && isFirst }
 }

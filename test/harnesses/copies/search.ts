@@ -175,8 +175,9 @@ class Search {
     if (overhearsCommit(step)) this.fail(rules.stepsDown, `${id} leads on`)
     const overlooked = overlookedIn(step, (leader) => this.logs.get(leader))
     if (overlooked === null) return
-    if (overlooked.isAtElection && this.kind === 'memory') this.overlooked.add(utf8.decode(log.at(overlooked.index)!.command))
-    else this.fail(rules.compares, `${id} accepts another entry ${overlooked.index} by its term`)
+    const word = utf8.decode(log.at(overlooked.index)!.command)
+    if (overlooked.isAtElection && this.kind === 'memory') this.overlooked.add(word)
+    if (!this.overlooked.has(word)) this.fail(rules.compares, `${id} accepts another entry ${overlooked.index} by its term`)
   }
 
   private checkEnd(): void {
@@ -198,8 +199,8 @@ class Search {
   }
 
   /**
-   * The limit in docs/guarantees.md: a reverted leader has appended a second word at one index of its old term. The rule
-   * `compares` leaves two ways for that to pass: a log was compacted, or the logs met at an election.
+   * The limit in docs/guarantees.md: a reverted leader has appended a second word at one index of its old term. The
+   * rule `compares` leaves two ways for that to pass: a log was compacted, or the logs met at an election.
    */
   private isWithinLimit(one: Process, other: Process, at: number): boolean {
     const [a, b] = [one, other].map(({ words }) => this.terms.get(words[at]!))

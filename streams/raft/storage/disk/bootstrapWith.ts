@@ -29,8 +29,8 @@ export interface BootstrapWith extends Bootstrap {
 /**
  * Makes the data directory of a new server, as `bootstrap` does, but its log begins after a snapshot. Give every server
  * of the cluster the same configuration. Snapshots with the same index must be equal, because each server takes its own
- * log for that of the others. If the indexes differ, the first election needs every vote and so chooses the highest one.
- * That server then sends its snapshot to the others.
+ * log for that of the others. If the indexes differ, the first election needs every vote and so chooses the highest
+ * index. That server then sends its snapshot to the others.
  *
  * Errors and `InvalidOption` are those of `bootstrap`, and those of the snapshots.
  */
