@@ -1,4 +1,5 @@
 import { clockCount, countsPerMs } from '../raft/clockCount.js'
+import { type ClusterVersion, knowsHistories } from '../raft/state/version.js'
 import type { BeginHistory } from './command.js'
 import { leftBehind, noDivisions } from './division/state.js'
 import { emptyHistory } from './history.js'
@@ -8,7 +9,6 @@ import { allKeys, type Shard } from './part.js'
 import { sizeOfResult } from './result.js'
 import { noClients } from '../service/sessions.js'
 import { addRevision, callOff, type Draft, fork, seal, type KvStore, sweeping } from './store.js'
-import { clockRevisionVersion } from './versions.js'
 import { atOnce } from '../service/timeSlices.js'
 import { emptyTree } from './tree.js'
 
@@ -21,9 +21,9 @@ const leap = 1_000_000_000
 
 const countsPerSecond = 1_000 * countsPerMs
 
-/** The field `anew` of a recovery at this time, for a log whose commands have this version. */
-export const anewAt = (wallMs: number, version: number): true | Revision =>
-  version >= clockRevisionVersion ? revision(clockCount(wallMs)) : true
+/** The field `anew` of a recovery at this time, in a cluster of this version. */
+export const anewAt = (wallMs: number, version: ClusterVersion): true | Revision =>
+  knowsHistories(version) ? revision(clockCount(wallMs)) : true
 
 /** True if a request names another history than that of the store. */
 export const isOther = ({ historyId }: Pick<KvStore, 'historyId'>, named: HistoryId | undefined): boolean =>

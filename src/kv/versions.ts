@@ -5,12 +5,9 @@ import { divisionVersion, isOfDivision } from './division/commands.js'
 /**
  * The version of the commands (docs/upgrade.md). Raise it with each new command, and say in `versionOf` which version
  * brought it: 2 brought disk alarms, 3 leases, 4 users and roles, 5 the selections of ranges, 6 shards, the limits
- * that the log sets and transactions nested deeper than eight, 7 hash checks, 8 divisions, and 9 the revision that a
- * recovery takes from the clock.
+ * that the log sets and transactions nested deeper than eight, 7 hash checks, and 8 divisions.
  */
-export const commandVersion = 9
-
-export const clockRevisionVersion = 9
+export const commandVersion = 8
 
 const brought: Partial<Readonly<Record<KvCommand['_tag'], number>>> = {
   SetAlarm: 2,
@@ -33,7 +30,7 @@ const brought: Partial<Readonly<Record<KvCommand['_tag'], number>>> = {
 export const versionOf = (command: KvCommand): number => {
   if (command._tag === 'Put') return (command.lease ?? command.ignoreValue ?? command.ignoreLease) ? 3 : 1
   if (command._tag === 'Range') return command.select === undefined ? 1 : 5
-  if (command._tag === 'BeginHistory') return typeof command.anew === 'number' ? clockRevisionVersion : command.prefix === undefined ? 1 : 6
+  if (command._tag === 'BeginHistory') return command.prefix === undefined ? 1 : 6
   if (isOfDivision(command)) return divisionVersion
   if (command._tag !== 'Txn') return brought[command._tag] ?? 1
   if (isDeep(command)) return 6

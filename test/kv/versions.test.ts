@@ -39,7 +39,6 @@ it.each<{ what: string; command: KvCommand; version: number }>([
     command: { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: false, prefix: key('a') },
     version: 6,
   },
-  { what: 'a history from the clock', command: { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: revision(7) }, version: 9 },
   { what: 'a range', command: range, version: 1 },
   { what: 'a range in another order', command: selected, version: 5 },
   { what: 'limits', command: { _tag: 'SetLimits', limits: {} }, version: 6 },

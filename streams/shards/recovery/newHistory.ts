@@ -3,7 +3,7 @@ import { anonymous } from '../../../src/kv/command.js'
 import { anewAt } from '../../../src/kv/histories.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { type Configuration, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import { type Configuration, versionOf } from '../../../src/raft/state/configuration.js'
 import { encodeRecoveryEntry } from '../../../src/store/log/entry.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
@@ -21,6 +21,6 @@ export const newHistory = (kind: LogKind, name: string, configuration: Configura
   if (kind === 'Store') return [encodeRecoveryEntry(randomBytes(32).toString('base64url'))]
   if (kind !== 'KeyValue') return []
   const id = historyId(createHash('sha256').update(name).digest('hex').slice(0, 16))
-  const anew = anewAt(wallNowOf(defaultClock)(), stateMachineVersionOf(configuration))
+  const anew = anewAt(wallNowOf(defaultClock)(), versionOf(configuration))
   return [encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew } })]
 }
