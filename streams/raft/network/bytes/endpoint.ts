@@ -1,6 +1,21 @@
-import { catchError, concat, defer, EMPTY, finalize, merge, mergeMap, type Observable, observeOn, Subject, throwError } from 'rxjs'
+import {
+  catchError,
+  concat,
+  defer,
+  EMPTY,
+  finalize,
+  ignoreElements,
+  merge,
+  mergeMap,
+  type Observable,
+  observeOn,
+  Subject,
+  tap,
+  throwError,
+} from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Message } from '../../../../src/raft/messages.js'
+import { members } from '../../../../src/raft/state/configuration.js'
 import { messageOf } from '../../../../src/thrown.js'
 import { filterMap } from '../../../base/rx/hotInternals.js'
 import { encodeMessage } from '../../wire/message.js'
@@ -10,6 +25,7 @@ import { admit } from '../inbound.js'
 import { LostMessages } from '../lostMessages.js'
 import type { NetworkError, NetworkEvent, NetworkUser, Rejected } from '../network.js'
 import { isDispensable, unsendable } from '../unsendable.js'
+import { Challenges } from './challenges.js'
 import { type Arrival, Inbox, type Sender } from './inbox.js'
 import type { EndpointSettings } from './options.js'
 import { Outbox } from './outbox.js'
@@ -30,6 +46,7 @@ export class Endpoint {
   /** Only messages of this founding are heard. */
   private founding: string | null = null
   private readonly outbox: Outbox
+  private readonly challenges: Challenges
   private readonly lostMessages: LostMessages
   private readonly trouble$ = new Subject<Rejected>()
   private readonly reportedAt = new Map<Rejected['kind'], number>()
@@ -41,6 +58,7 @@ export class Endpoint {
     private readonly user: NetworkUser,
   ) {
     this.lostMessages = new LostMessages(settings.scheduler)
+    this.challenges = new Challenges(settings.maxMessageBytes, (to, kind, content) => this.post(to, kind, content))
     this.outbox = new Outbox(settings, (to, failure) => {
       this.lostMessages.to(to)
       if (failure !== undefined)
@@ -50,7 +68,7 @@ export class Endpoint {
 
   /** The endpoint runs while this is subscribed to. Events come in a later turn, also if `send` delivers at once. */
   readonly event$: Observable<NetworkEvent> = defer(() => {
-    const { arrived$, scheduler } = this.settings
+    const { id, arrived$, scheduler } = this.settings
     const inbox = new Inbox(this.settings)
     const taken$ = concat(
       defer(() => arrived$).pipe(catchError((error: unknown) => deaf(`has failed (${messageOf(error)})`))),
@@ -63,6 +81,12 @@ export class Endpoint {
         mergeMap((taken) => (taken._tag === 'Arrival' ? [taken] : this.report(taken.from, taken.kind, taken.reason))),
         observeOn(scheduler),
         mergeMap((arrival) => this.eventsOf(arrival)),
+      ),
+      // Followers may have nothing to say to each other before an election, which must not wait for their proofs.
+      this.user.configuration$.pipe(
+        mergeMap((configuration) => members(configuration).filter((member) => member !== id)),
+        tap((member) => this.challenges.greet(member)),
+        ignoreElements(),
       ),
     ).pipe(
       finalize(() => {
@@ -103,17 +127,22 @@ export class Endpoint {
   }
 
   private eventsOf({ sender, parcel: bytes, length }: Arrival): ReadonlyArray<NetworkEvent> {
-    const { id, scheduler } = this.settings
     const { id: from } = sender
     const last = this.heard.get(sender)
     if (bytes === null) return last?.backlog.partArrived(length) === true ? this.runHeard(from, last.envelope, { isArriving: true }) : []
     const parcel = parcelIn(bytes)
     if (parcel === null)
       return this.report(from, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
+    return this.challenges.take(sender, parcel).flatMap((proved) => this.hear(sender, proved))
+  }
+
+  private hear(sender: Sender, parcel: Parcel): ReadonlyArray<NetworkEvent> {
+    const { id, scheduler } = this.settings
+    const { id: from } = sender
     const { envelope, content } = parcel
     const different = differingConstant(id, this.user.constants ?? {}, from, envelope.constants)
     if (different !== null) return this.report(from, 'handshake', different)
-    const backlog = last?.backlog ?? new Backlog(scheduler)
+    const backlog = this.heard.get(sender)?.backlog ?? new Backlog(scheduler)
     this.heard.set(sender, { envelope, backlog })
     if (envelope.kind !== 'Message') {
       this.letter$.next({ from, ...parcel })

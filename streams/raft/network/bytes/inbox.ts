@@ -2,12 +2,12 @@ import { isBytes, shown } from '../../../../src/options/kind.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Rejected } from '../network.js'
 import type { EndpointSettings } from './options.js'
-import { type Piece, pieceIn } from './piece.js'
+import { maxLateness, type Piece, pieceIn } from './piece.js'
 import { Reassembly } from './reassembly.js'
 import { Recent } from './recent.js'
 import { Seal } from './seal.js'
 
-/** A piece may be overtaken by about so many others. */
+/** A piece may be overtaken by about this many others. */
 const windowSize = 4_096
 /** The room for unfinished parcels, in messages of the greatest length. */
 const unfinishedMessages = 4
@@ -18,6 +18,8 @@ export interface Sender {
   readonly seal: Seal
   /** The highest number that has come, for each remainder by `windowSize`. */
   readonly seen: Float64Array
+  /** The highest number of all. */
+  newest: number
 }
 
 /** A piece that was meant for this server. `parcel` is null while that lacks other pieces. */
@@ -51,10 +53,11 @@ export class Inbox {
     const seal = known?.seal ?? new Seal(secrets, Buffer.from(piece.link))
     const body = seal.open(piece)
     if (body === null) return unproved(piece, 'they have another secret, or were changed on their way')
-    const sender = known ?? { id: piece.from, seal, seen: new Float64Array(windowSize).fill(-1) }
+    const sender = known ?? { id: piece.from, seal, seen: new Float64Array(windowSize).fill(-1), newest: 0 }
     const slot = piece.number % windowSize
-    if (piece.number <= sender.seen[slot]!) return null
+    if (piece.number <= sender.seen[slot]! || piece.number < sender.newest - maxLateness) return null
     sender.seen[slot] = piece.number
+    sender.newest = Math.max(sender.newest, piece.number)
     this.senders.set(link, sender)
     return { _tag: 'Arrival', sender, parcel: this.reassembly.add(sender, piece, body), length: piece.count * body.length }
   }

@@ -9,12 +9,12 @@ import { joined } from './piece.js'
  *
  *   length of the envelope u32 | envelope as JSON | content
  *
- * There is no handshake, so each parcel has all that the greeting of TCP says once.
+ * There is no connection, so each parcel has all that the greeting of TCP says once.
  */
 
 const Envelope = t.type({
-  /** `Message`: the content is a message of Raft. The others are the steps of a replica's probe. */
-  kind: t.keyof({ Message: null, Knock: null, Ticket: null, Probe: null, Answer: null }),
+  /** The content is a message of Raft, the nonce of a challenge or of its proof, or a step of a replica's probe. */
+  kind: t.keyof({ Message: null, Challenge: null, Proof: null, Knock: null, Ticket: null, Probe: null, Answer: null }),
   /** The `clusterId` of a replica's founding. It is empty under `createRaft`, and null between two foundings. */
   founding: t.union([t.string, t.null]),
   incarnation: t.union([Incarnation, t.null]),

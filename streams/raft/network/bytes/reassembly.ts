@@ -1,4 +1,4 @@
-import { joined, numbersPerSecond, type Place } from './piece.js'
+import { joined, maxLateness, type Place } from './piece.js'
 
 /** A parcel of which pieces are missing. */
 interface Unfinished {
@@ -13,8 +13,6 @@ interface Unfinished {
 export const maxUnfinished = 64
 /** The memory that a piece takes beside its bytes. */
 const overheadBytes = 200
-/** A parcel has lost a piece for good if its link has gone on by so many numbers. */
-const maxLateness = 5 * numbersPerSecond
 
 /** Joins pieces, which may come in any order. It holds at most `maxBytes`, and gives up the oldest parcel first. */
 export class Reassembly {

@@ -9,7 +9,7 @@ import { joined, type Piece } from './piece.js'
 
 const cipher = 'aes-256-gcm'
 export const tagBytes = 16
-/** The pieces of so many numbers share a key. That keeps each key far below the bytes that GCM may seal with one. */
+/** The pieces of this many numbers share a key. That keeps each key far below the bytes that GCM may seal with one. */
 const numbersPerKey = 2 ** 24
 
 const ivOf = (number: number): Buffer => {

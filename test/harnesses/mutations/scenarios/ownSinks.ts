@@ -99,6 +99,20 @@ const play = (seed: number, say: Say): void => {
   if (leader() === undefined) say('no replay', 'recorded pieces have kept the others from an election')
 }
 
+/** A second cluster with the same name and secret gets all pieces of the first one. */
+const playToNextCluster = (seed: number, say: Say): void => {
+  const former = clusterOf(seed, say)
+  const sent: NonNullable<Broker['sent']> = (former.broker.sent = [])
+  former.pass(3_000)
+  former.leader()?.propose({ n: 1, filling: '' })
+  former.pass(500)
+  const next = clusterOf(seed, say)
+  next.pass(10)
+  for (const { bytes } of sent) next.broker.wire$.next(bytes)
+  next.pass(3_000)
+  for (const { id, value$ } of next.servers) if (now(value$)?.includes(1) === true) say('no replay', `${id} has a former cluster's write`)
+}
+
 /** `networkOver` and `storageOver` under lost pieces, kills, second processes, a stranger and a recording. */
 export const ownSinks: Scenario = {
   name: 'own sinks',
@@ -106,6 +120,7 @@ export const ownSinks: Scenario = {
   run: async (seed) => {
     const { say, violations } = findings()
     play(seed, say)
+    playToNextCluster(seed, say)
     for (const test of Object.values(secondWriters)) {
       const scheduler = new VirtualScheduler()
       const use = new StorageUse({ storage: new MemoryMap(scheduler).storage({ cluster: ids }) })

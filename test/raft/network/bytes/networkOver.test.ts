@@ -1,13 +1,23 @@
 import { describe, expect, it } from '@jest/globals'
 import { EMPTY, from, NEVER, of, Subject, throwError, timer } from 'rxjs'
 import { type Incarnation, logIndex, messageSeq, nodeId, term } from '../../../../src/raft/ids.js'
-import { type Message, type NetworkEvent, type NetworkUser, VirtualScheduler } from '../../../../streams/index.js'
+import { votersOnly } from '../../../../src/raft/state/configuration.js'
+import {
+  createRaft,
+  memoryStorage,
+  type Message,
+  type NetworkEvent,
+  type NetworkUser,
+  scanMachine,
+  VirtualScheduler,
+} from '../../../../streams/index.js'
 import { networkOver, type NetworkOverOptions } from '../../../../streams/node.js'
 import { maxQueued, sendTimeoutMs } from '../../../../streams/raft/network/bytes/outbox.js'
 import { numbersPerSecond } from '../../../../streams/raft/network/bytes/piece.js'
 import { maxUnfinished, Reassembly } from '../../../../streams/raft/network/bytes/reassembly.js'
 import { networkConformance } from '../../../../streams/testing.js'
 import { numbered } from '../../../../streams/testing/conformance/everyMessage.js'
+import { now } from '../../server/cluster.js'
 import { Broker, secret } from './broker.js'
 
 describe.each<[string, Partial<NetworkOverOptions>]>([
@@ -33,7 +43,7 @@ const long = (length: number, seq = 1): Message => ({
   commands: [new Uint8Array(length).fill(65)],
 })
 
-/** n1 sends to n2, in pieces of 1,000 bytes. */
+/** n1 has met n2, and sends to it in pieces of 1,000 bytes. */
 const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOverOptions> = {}, user: Partial<NetworkUser> = {}) => {
   const scheduler = new VirtualScheduler()
   const broker = new Broker(scheduler)
@@ -46,11 +56,17 @@ const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOv
       configuration$: NEVER,
       ...known,
     })
-    from(event$).subscribe({ next: (event) => server.events.push(event), error: (error: unknown) => server.errors.push(error) })
-    return server
+    const life = from(event$).subscribe({
+      next: (event) => server.events.push(event),
+      error: (error: unknown) => server.errors.push(error),
+    })
+    return { ...server, life }
   }
-  const [sender, receiver] = [start('n1', first, user), start('n2', second)]
+  const receiver = start('n2', second)
+  const sender = start('n1', first, { configuration$: of(votersOnly([n1, n2])), ...user })
   const pass = (ms = 1) => scheduler.runUntil(scheduler.now() + ms)
+  pass()
+  sent.length = 0
   const send = (...messages: Message[]) => {
     for (const message of messages) sender.message$.next(message)
     pass()
@@ -66,7 +82,7 @@ const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOv
     send(...messages)
     return sent.map(({ bytes }) => bytes)
   }
-  const received = () => receiver.events.flatMap((event) => (event._tag === 'Received' ? event.message : []))
+  const received = ({ events } = receiver) => events.flatMap((event) => (event._tag === 'Received' ? event.message : []))
   const reasons = ({ events } = receiver) => events.flatMap((event) => (event._tag === 'Rejected' ? event.reason : []))
   return { scheduler, broker, sent, sender, receiver, start, pass, send, deliver, piecesOf, received, reasons }
 }
@@ -238,6 +254,91 @@ describe('another client of the broker', () => {
       [expect.stringContaining('no server has sent'), expect.stringContaining('Uint8Array')],
     ])
   })
+})
+
+describe('a run that a server has not met', () => {
+  /** n2 starts again, and knows no member whom it could greet. */
+  const restarted = (options: Partial<NetworkOverOptions> = {}) => {
+    const both = pair()
+    both.receiver.life.unsubscribe()
+    return { ...both, again: both.start('n2', options) }
+  }
+
+  it('loses no message to its challenge, and keeps their order', () => {
+    const { send, received, again } = restarted()
+    const messages = [numbered(n1, n2, 1), long(5_000, 2), numbered(n1, n2, 3)]
+    send(...messages)
+    expect(received(again)).toEqual(messages)
+  })
+
+  it('is challenged again if the challenge was lost', () => {
+    const { broker, send, received, again } = restarted()
+    const { carry } = broker
+    broker.carry = (bytes, to) => to === 'n2' && carry(bytes, to)
+    send(numbered(n1, n2, 1))
+    expect(received(again)).toEqual([])
+    broker.carry = carry
+    send(numbered(n1, n2, 2))
+    expect(received(again)).toEqual([numbered(n1, n2, 1), numbered(n1, n2, 2)])
+  })
+
+  it('loses its oldest messages if too many wait for its proof', () => {
+    const [small, large] = [restarted({ maxMessageBytes: 1 << 16 }), restarted()]
+    small.send(long(30_000, 1), long(30_000, 2), long(30_000, 3))
+    large.send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    expect(small.received(small.again)).toMatchObject([{ seq: 2 }, { seq: 3 }])
+    expect(large.received(large.again)).toHaveLength(maxQueued.parcels)
+  })
+
+  it('is not heard from a recording, though that has a proof, and the next run of its server answers', () => {
+    const { send, sent, start, sender, again, deliver, received } = restarted()
+    send(numbered(n1, n2, 1))
+    for (const { life } of [sender, again]) life.unsubscribe()
+    const [, third] = [start('n1', {}), start('n2', {})]
+    deliver(...sent.map(({ bytes }) => bytes))
+    expect([received(again).length, third.events]).toEqual([1, []])
+  })
+
+  it('brings no old recording along once it is proved', () => {
+    const { broker, piecesOf, pass, send, deliver, received, again } = restarted()
+    const { carry } = broker
+    const recorded = piecesOf(numbered(n1, n2, 1))
+    broker.carry = carry
+    pass(7_000)
+    send(numbered(n1, n2, 2))
+    deliver(...recorded)
+    expect(received(again)).toEqual([numbered(n1, n2, 2)])
+  })
+
+  it('is greeted if it is a member, so that the first message of each side needs no answer', () => {
+    const { piecesOf, deliver, received, receiver, sender, sent } = pair()
+    const pieces = piecesOf(numbered(n1, n2, 1))
+    receiver.message$.next(numbered(n2, n1, 2))
+    deliver(...pieces, sent.at(-1)!.bytes)
+    expect([received(), received(sender)]).toEqual([[numbered(n1, n2, 1)], [numbered(n2, n1, 2)]])
+  })
+})
+
+it('a cluster that is made again with the same name and secret takes nothing from a recording of the former one', () => {
+  const { scheduler, broker, sent, sender, receiver, deliver, pass } = pair()
+  for (const { life } of [sender, receiver]) life.unsubscribe()
+  const ids = ['n1', 'n2', 'n3']
+  const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0)
+  const valuesAfter = (n: number, recorded: Uint8Array[]) => {
+    const servers = ids.map((id) => createRaft({ id, network: broker.join(id), storage: memoryStorage(ids), stateMachine, scheduler }))
+    for (const server of servers) server.start()
+    pass()
+    deliver(...recorded)
+    pass(3_000)
+    servers.find(({ role$ }) => now(role$) === 'Leader')!.propose(n)
+    pass(500)
+    const values = servers.map(({ value$ }) => now(value$))
+    for (const server of servers) server.kill()
+    return values
+  }
+  expect(valuesAfter(100, [])).toEqual([100, 100, 100])
+  const recorded = sent.map(({ bytes }) => bytes)
+  expect(valuesAfter(1, recorded)).toEqual([1, 1, 1])
 })
 
 it('two runs of a server share no key', () => {
