@@ -27,7 +27,7 @@ export const entriesOf = (text: string): ReadonlyArray<string> =>
     .split(/[\s,]+/)
     .filter(Boolean)
 
-const notation = /^(?:\[([\da-f:.]+(?:%[\w.-]*)?)\]|([^:/[\]\s=,;"']+))(?::(\d+)(?:\/(\d+))?)?$/i
+const notation = /^(?:\[([\da-f:.]+(?:%[\w.-]*)?)\]|([^:/[\]\s=,;"'<>]+))(?::(\d+)(?:\/(\d+))?)?$/i
 
 /** Reads `10.0.0.1:7501/7401` or `[::1]`. */
 export const writtenAddress = (text: string): either.Either<string, WrittenAddress> => {
@@ -45,6 +45,7 @@ const isBareIPv6 = (text: string): boolean => [text.trim(), text.trim().replace(
 const flawOf = (text: string): string => {
   if (text.includes('://')) return 'write it without a scheme such as http://'
   if (/["']/.test(text)) return 'write it without quotes'
+  if (/[<>]/.test(text)) return 'write a real host, without < and >'
   if (/[=,;]/.test(text)) return 'write one server in each entry, or commas between them'
   if (isBareIPv6(text)) return 'an IPv6 address needs brackets, as in [::1]:7501'
   return 'write a host and a port, as in 10.0.0.1:7501'

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { addressByName } from '../../src/raft/autopilot/byName.js'
+import { addressByName, nameAt } from '../../src/raft/autopilot/byName.js'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { type Address, addressText, isAddress } from '../../src/raft/state/address.js'
 import { isLoopback, isUnspecified } from '../base/net/interfaces.js'
@@ -17,7 +17,7 @@ const form = 'write n1=10.0.0.1:7501,n2=10.0.0.2:7501,n3=10.0.0.3:7501'
 
 /** `host`, `host:port`, `[::1]:port` or an `Address`. Throws `InvalidOption`. */
 export const addressIn = (option: string, given: unknown, port = defaultPort): Address => {
-  if (isAddress(given)) return { host: given.host, port: given.port }
+  if (isAddress(given) && nameAt(given) === null) return { host: given.host, port: given.port }
   const read =
     typeof given === 'string' ? writtenAddress(given) : either.left('write a host and a port from 1 to 65535, as in 10.0.0.1:7501')
   if (either.isLeft(read)) throw new InvalidOption(option, `${JSON.stringify(given)} is not an address: ${read.left}`)

@@ -96,7 +96,8 @@ export const pilotedRuntime = (
   const { port, tcp$, beside } = own === undefined ? overTcp(options, hooks) : overBytes(options, own, hooks)
   if (hooks.port === undefined) for (const warning of trapsIn(options)) events.notice(warning)
   const kept = withFounderTest(id, keptBy(options, { id, notify: notifying(events, conditions), ...disk }))
-  const settings = { ...options, clientPort, localData: listen === null && data !== null ? data : undefined }
+  const localData = listen === null && data !== null ? data : undefined
+  const settings = { ...options, clientPort, localData, hasOwnStorage: options.storage !== undefined }
   const autopilot = new Autopilot({ ...settings, scheduler, port, conditions, ...kept }, events)
   const network: Network =
     beside === undefined ? autopilot.network : (message$, user = unknownUser) => merge(beside(user), autopilot.network(message$, user))

@@ -10,6 +10,7 @@ import { ServerStates } from '../raft/server/life/milestones.js'
 import type { SharedWiring } from '../raft/server/contract/wiring.js'
 import type { Notify } from '../raft/storage/disk/notice.js'
 import { rewording } from './advice.js'
+import { checkMessageLimit } from './messageLimit.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { notifying, pilotedRuntime, type Platform } from './runtime.js'
 
@@ -32,6 +33,7 @@ export interface Site extends ReturnType<typeof pilotedRuntime> {
 /** Throws `InvalidOption`. */
 export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const options = tunedReplica(given)
+  checkMessageLimit(options)
   const { id, scheduler = defaultClock } = options
   const signal = signalIn({ signal: options.signal })
   const events = new Events(scheduler)

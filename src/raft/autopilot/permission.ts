@@ -38,7 +38,12 @@ export const chanceOfFounding = (state: AutopilotState): Chance => {
 
 /** The choice that an operator has at empty replicas. */
 export const bothWaysText = (settings: AutopilotSettings): string =>
-  `If this cluster is NEW, run ${commandFor(settings)}. If it had data, mount its volumes, or restore a backup with \`rxraft restore\` (docs/lost-data.md).`
+  `If this cluster is NEW, run ${commandFor(settings)}. If it had data, ${wayBackFor(settings)}.`
+
+const wayBackFor = ({ hasOwnStorage = false }: AutopilotSettings): string =>
+  hasOwnStorage
+    ? 'connect its former databases, or restore a backup with `restoreReplica` (docs/writing-a-sink.md#open-a-replica-on-them)'
+    : 'mount its volumes, or restore a backup with `rxraft restore` (docs/lost-data.md)'
 
 const commandFor = ({ peers, localData }: AutopilotSettings): string => {
   const once = (flag: string): string => `\`rxraft found ${flag}\` once`

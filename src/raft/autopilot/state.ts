@@ -25,6 +25,8 @@ export interface AutopilotSettings {
   readonly mayFound: boolean
   /** For a replica without a port: its data directory, by which the command line finds it. */
   readonly localData?: string | undefined
+  /** True if its log is in a user's own storage, which the command line cannot fill. */
+  readonly hasOwnStorage?: boolean | undefined
   /** Default true. */
   readonly mayVote?: boolean | undefined
   /** Null: a cluster heals if it has bootstrapped itself. */

@@ -142,12 +142,14 @@ export const knownIncarnation = ({ id, incarnation }: Pick<TcpOptions, 'id' | 'i
   throw reason
 }
 
+export const defaultMaxFrameBytes = 16 << 20
+
 const defaults = {
   tls: null,
   secret: null,
   insecure: false,
   constants: {},
-  maxFrameBytes: 16 << 20,
+  maxFrameBytes: defaultMaxFrameBytes,
   maxQueueMessages: 4_096,
   maxQueueBytes: 32 << 20,
   maxConnections: 64,
