@@ -111,8 +111,13 @@ export const ServerMessage = shape.union([
       /** A majority confirms that the log ends before the page's state, as after a return to older disks. */
       isRolledBack: shape.boolean,
     }),
-    /** `tooLong` refuses a command beyond `maxCommandBytes`, if another option sets that limit. */
-    shape.partial({ tooLong: shape.optional(shape.string), queries: shape.optional(QueryLimits) }),
+    shape.partial({
+      /** Refuses a command beyond `maxCommandBytes`, if another option sets that limit. */
+      tooLong: shape.optional(shape.string),
+      queries: shape.optional(QueryLimits),
+      /** True if the page may send `Read`. A server of the last release would close the connection. */
+      reads: shape.boolean,
+    }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   shape.intersection([

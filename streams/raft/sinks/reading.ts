@@ -20,6 +20,12 @@ import { apart } from '../../base/asyncContext.js'
  */
 export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
 
+/** A page has its own sentences: it was closed, or its server runs a release that cannot answer a page's read. */
+interface PageRefusal {
+  readonly _tag: 'Stopped' | 'Unsupported'
+  readonly message: string
+}
+
 /** The error that `result()` rejects with. `reason` says why nothing was read. */
 export class ReadError extends BrandedError {
   /** @internal */
@@ -31,7 +37,7 @@ export class ReadError extends BrandedError {
   readonly mayRepeat = true
 
   constructor(
-    readonly reason: ReadRefusal | Stopped | Aborted,
+    readonly reason: ReadRefusal | Stopped | Aborted | PageRefusal,
     options?: { readonly cause?: unknown },
   ) {
     super(sentence(reason), options)
@@ -39,6 +45,7 @@ export class ReadError extends BrandedError {
 }
 
 const sentence = (reason: ReadError['reason']): string => {
+  if ('message' in reason) return reason.message
   if (reason._tag === 'Aborted') return 'Aborted: nothing was read.'
   if (reason._tag === 'Stopped') return stoppedSentence
   if (reason._tag === 'Overloaded') return `Overloaded: ${reason.limit} is reached. Nothing was read; try again when some reads are done.`

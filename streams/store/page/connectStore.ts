@@ -4,7 +4,7 @@ import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import { stopped } from '../../raft/sinks/stopped.js'
+import { ReadError } from '../../raft/sinks/reading.js'
 import { type Dispatched, withoutKeys } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
@@ -135,7 +135,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
       takeUntil(stopped$),
     )
     .subscribe()
-  const readIndex = () => merge(connection.catchUp().pipe(map(() => hasRead)), stopped$.pipe(map(() => stopped)))
+  const readIndex = () => merge(stopped$.pipe(map(refuseRead)), connection.catchUp().pipe(map(() => hasRead)))
   return {
     ...reader,
     ...linearizableReads({ raft: { readIndex }, state: reader.getState, scheduler, maxReads }),
@@ -161,6 +161,10 @@ const maxReads = 10_000
 const hasRead = { _tag: 'Read' } as const
 
 const closed = { _tag: 'Waiting', reason: 'The page was closed.' } as const
+
+const refuseRead = (): never => {
+  throw new ReadError({ _tag: 'Stopped', message: `${closed.reason} Nothing was read: call \`connectStore\` for a new page.` })
+}
 
 /** A page with `offline` has one user for all its life. */
 const otherUserError = (user: string | null, offline: OfflineStorage): ConnectionLost =>

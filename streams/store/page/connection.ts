@@ -35,6 +35,7 @@ import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token 
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
+import { ReadError } from '../../raft/sinks/reading.js'
 import type { PendingCommand, Send } from '../dispatch/outbox.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { toJson } from '../../../src/store/values/json.js'
@@ -79,6 +80,11 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
 /** After a wake-up, a heartbeat that is due has this long to arrive. */
 const graceMs = 1_000
 
+const unsupported = {
+  _tag: 'Unsupported',
+  message: "This page's server runs an older rxraft, which cannot answer `read`. Try again when the servers are upgraded.",
+} as const
+
 /** A page's connection to the cluster. It runs `stepClient` on one WebSocket, and reconnects to the next server. */
 export class ServerConnection {
   readonly connection$: BehaviorSubject<Connection>
@@ -97,6 +103,7 @@ export class ServerConnection {
   #login = firstLogin
   #state = initialClientState
   #reads = 0
+  #mayRead = false
   #urlIndex: number
 
   constructor(private readonly options: ServerConnectionOptions) {
@@ -136,10 +143,14 @@ export class ServerConnection {
       )
     })
 
-  /** Emits once the page has all that was committed at the subscription. It asks over each connection anew. */
+  /**
+   * Emits once the page has all that was committed at the subscription. It asks over each connection anew, and fails
+   * with a `ReadError` at a server that cannot answer.
+   */
   catchUp(): Observable<unknown> {
     const { page$, builtFor } = this.options
     const ask$ = defer(() => {
+      if (!this.#mayRead) throw new ReadError(unsupported)
       const read: Read = { _tag: 'Read', number: ++this.#reads }
       const send$ = defer(() => (this.#outgoing$.next(toJson(read)), EMPTY))
       return merge(this.#read$.pipe(filter(({ number }) => number >= read.number)), send$)
@@ -267,7 +278,7 @@ export class ServerConnection {
     }
   }
 
-  #welcome({ maxCommandBytes, tooLong, user, queries: limits }: Welcome): void {
+  #welcome({ maxCommandBytes, tooLong, user, queries: limits, reads = false }: Welcome): void {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
     const login = this.#login
@@ -283,6 +294,7 @@ export class ServerConnection {
     this.#login = { ...firstLogin, phase: 'Later', welcomed: login.token }
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
+    this.#mayRead = reads
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
     queries?.onWelcome(limits)
   }

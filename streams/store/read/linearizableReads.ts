@@ -11,7 +11,8 @@ export interface LinearizableReads<S> {
   /**
    * Resolves with a part of the state, or by default all of it, including every command that was acknowledged before
    * the call. Any server or page can answer. It waits without a leader, and while a page is offline. Rejects with a
-   * `ReadError` if the server or page stops, if `maxReads` reads are waiting, or if the signal is aborted.
+   * `ReadError` if the server or page stops, if `maxReads` reads are waiting, if the signal is aborted, or if a page's
+   * server is too old to answer.
    */
   read<T = S>(select?: (state: S) => T, options?: WaitOptions): Promise<T>
   /** A linearizable read as a cold stream: subscribing begins a read, and unsubscribing cancels it. */
