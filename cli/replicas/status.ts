@@ -37,7 +37,7 @@ const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>
   return [...withNames(named), ...(await askAll(cluster, othersOf(named)))]
 }
 
-/** The others know the name of a silent replica that was given only by its address. */
+/** Adds the name to each silent replica that was given only by its address. The other replicas know that name. */
 const withNames = (asked: ReadonlyArray<Asked>): ReadonlyArray<Asked> => {
   const known = newestFirst(asked)[0]?.addresses ?? []
   return asked.map((one) => (one.status === null ? { ...one, ...known.find(({ address }) => isSameAddress(one.address, address)) } : one))
@@ -61,16 +61,16 @@ const othersOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ReplicaAddress> =>
     ({ id, address }) => !asked.some((one) => one.status?.id === id || isSameAddress(one.address, address)),
   )
 
-/** The members for which no address is known. On a user's own network no replica knows that of another. */
+/** The members whose address is unknown. On a user's own network, the replicas do not know each other's addresses. */
 export const unlocatedAmong = (asked: ReadonlyArray<Asked>): ReadonlyArray<string> => {
   const { voters = [], learners = [] } = newestFirst(asked)[0] ?? {}
   return [...voters, ...learners].filter((member) => !asked.some(({ id, status }) => (status?.id ?? id) === member))
 }
 
 export const unlocatedNotes = (asked: ReadonlyArray<Asked>): ReadonlyArray<string> =>
-  unlocatedAmong(asked).map((id) => `${id} answers at no known address. Start it, or add its \`listen\` to --replicas.`)
+  unlocatedAmong(asked).map((id) => `${id} does not answer at any known address. Start it, or add its \`listen\` to --replicas.`)
 
-/** The sentences about a replica, without the conditions that only follow from others. */
+/** The sentences about a replica. They leave out each condition that is only the result of another condition. */
 export const notesOf = (one: Asked): ReadonlyArray<string> => {
   if (one.status === null) return [`${addressText(one.address)}: ${one.message}`]
   const { id, activation, formerCode, store, archive } = one.status

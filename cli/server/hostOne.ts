@@ -30,9 +30,12 @@ export interface Hosted {
   readonly stop: () => Observable<never>
 }
 
+/** `Paused` begins when a key stops the server, and ends when the next key starts it again. */
+type Phase = { readonly _tag: 'Starting' } | { readonly _tag: 'Running'; readonly serving: Serving } | { readonly _tag: 'Paused' }
+
 /**
- * Runs one server during `lifetime`. A key stops it, and the next one starts it again. A key during a change is
- * ignored.
+ * Runs one server during `lifetime`. A key stops it, and the next key starts it again. A key is ignored while the
+ * server starts or stops.
  *
  *   key$       ------k-k----k--k-----
  *   serving$   --s-------|------s----
@@ -42,14 +45,12 @@ export const hostOne = (setup: Setup, key$: Observable<unknown>, lifetime: Subsc
   const serving$ = new ReplaySubject<Serving>(1)
   const own$ = new Subject<ViewEvent>()
   const rowAs = (role: 'Starting' | 'Stopped'): ViewEvent => ({ _tag: 'RowChanged', server, cells: { role, leader: null } })
-  let running: Serving | null = null
-  let isPaused = false
-  const stop = (): Observable<never> => running?.stop() ?? EMPTY
+  let phase: Phase = { _tag: 'Starting' }
+  const stop = (): Observable<never> => (phase._tag === 'Running' ? phase.serving.stop() : EMPTY)
   const pause = (): Observable<never> => {
-    if (running === null) return EMPTY
+    if (phase._tag !== 'Running') return EMPTY
     const stopping$ = stop()
-    running = null
-    isPaused = true
+    phase = { _tag: 'Paused' }
     return stopping$
   }
   const awaitKey = (): Observable<unknown> => {
@@ -57,9 +58,13 @@ export const hostOne = (setup: Setup, key$: Observable<unknown>, lifetime: Subsc
     own$.next(happened(server, 'Plain', 'was stopped by its key, which also starts it again'))
     return key$.pipe(tap(() => own$.next(rowAs('Starting'))))
   }
-  const life$ = defer(() => serving(setup)).pipe(
-    tap((started) => ([running, isPaused] = [started, false])),
-    repeat({ delay: () => (isPaused ? awaitKey() : EMPTY) }),
+  const start = (): Observable<Serving> => {
+    phase = { _tag: 'Starting' }
+    return serving(setup)
+  }
+  const life$ = defer(start).pipe(
+    tap((started) => (phase = { _tag: 'Running', serving: started })),
+    repeat({ delay: () => (phase._tag === 'Paused' ? awaitKey() : EMPTY) }),
   )
   lifetime.add(key$.pipe(mergeMap(pause)).subscribe())
   lifetime.add(life$.subscribe(serving$))

@@ -7,8 +7,8 @@ import type { Io } from '../io.js'
 export const isEndingKey = (key: string): boolean => ['\u0003', '\u0004', 'q'].includes(key)
 
 /**
- * Reads single keys, so that they do not appear in the picture. Ctrl-Z
- * stops the process until `fg`, after `leave`. Windows cannot stop a process, and ignores that key.
+ * Reads single keys, so that they do not appear in the picture. Ctrl-Z calls `leave`, and then stops the process until
+ * `fg`. Windows cannot stop a process, so that key is ignored there.
  */
 export const keysOf = (stdin: Io['stdin'], leave: () => void): Observable<string> =>
   new Observable<string>((subscriber) => {

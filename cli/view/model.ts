@@ -1,6 +1,6 @@
 import type { Note } from '../../streams/kv/dashboard/event.js'
 
-/* The contents of the live view, as a value. `reduce` makes the next one from an event, and `render` draws it. */
+/* The contents of the live view, as a value. `reduce` makes the next view from an event, and `render` draws it. */
 
 /** A server's last report. */
 export interface Row {
@@ -12,7 +12,7 @@ export interface Row {
   readonly lastApplied: number
   /** The last index in the snapshot; 0 if there is none. */
   readonly snapshotIndex: number
-  /** The entries in memory, after the snapshot. */
+  /** The size of the entries in memory, which follow the snapshot. */
   readonly logBytes: number
   readonly diskBytes: number
   /** The address at which it answers clients. */
@@ -21,14 +21,14 @@ export interface Row {
 
 export type Condition = 'Starting' | 'Follower' | 'PreCandidate' | 'Candidate' | 'Leader' | 'Stopped'
 
-/** What stays the same. */
+/** The parts of the view that never change. */
 interface Frame {
   readonly title: string
   /** A command to try in another terminal. */
   readonly hint: string
   /** The address of a dashboard, if there is one. */
   readonly dashboard?: string | undefined
-  /** So many servers have a digit that stops and starts them. */
+  /** The number of servers that a digit key can stop and start. */
   readonly keys?: number
 }
 

@@ -1,4 +1,7 @@
-/** A terminal whose size nobody has set reports 0, as a serial line does, or `script` without a terminal of its own. */
+/**
+ * The size of a terminal, or 80 × 24 if it reports 0. A serial line reports 0, and so does `script` if it was started
+ * without a terminal.
+ */
 export const sizeOf = ({ columns, rows }: { readonly columns: number; readonly rows?: number }) => ({
   columns: columns || 80,
   rows: rows || 24,

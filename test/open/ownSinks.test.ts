@@ -76,6 +76,7 @@ describe('openRaft on both sinks, without a directory', () => {
     const all = await Promise.all(ids.map((id, i) => open(id, { ...calm, mayFound: undefined, listen: `127.0.0.1:${ports[i]}` })))
     await until(() => all[0]!.health().reason?.includes('no founder has data') === true)
     expect(all[0]!.health().reason).toContain('`rxraft found --replicas HOST:PORT` once, with the option `listen` of a founder')
+    expect(all[0]!.health().reason).toContain('connect its former databases, or restore a backup with `restoreReplica`')
 
     const env = { RXRAFT_REPLICAS: peersAt(ports), RXRAFT_SECRET: secret }
     expect((await start({ ...env, RXRAFT_SECRET: undefined }, 'status').ended).code).not.toBe(0)
@@ -87,9 +88,24 @@ describe('openRaft on both sinks, without a directory', () => {
     await areWell(...all)
     const follower = all.findIndex((one) => one.health().role === 'Follower')
     const atFollower = { ...env, RXRAFT_REPLICAS: `127.0.0.1:${ports[follower]}` }
-    expect((await start(atFollower, 'status').ended).out.match(/answers at no known address/g)).toHaveLength(2)
+    expect((await start(atFollower, 'status').ended).out.match(/does not answer at any known address/g)).toHaveLength(2)
     expect(JSON.stringify(await start(atFollower, 'transfer').ended)).toContain('Add its `listen` to --replicas.')
   }, 90_000)
+
+  it('carries the longest command that its options allow', async () => {
+    const maxCommandBytes = (1 << 17) - 1_024
+    const limits = { maxCommandBytes, maxBytesPerMessage: 1 << 16, maxSnapshotChunkBytes: 1 << 16 }
+    const all = await Promise.all(
+      ids.map((id) => {
+        const own = { network: broker.join(id, { maxMessageBytes: 1 << 17 }), storage: storageOf(id) }
+        return openRaft({ id, peers: ids, ...own, ...calm, ...limits, mayFound: true, log: null })
+      }),
+    )
+    site.opened.push(...all)
+    await areWell(...all)
+    for (const one of all) await one.propose(new Uint8Array(maxCommandBytes)).result()
+    expect(all.map((one) => one.health().isLive)).toEqual([true, true, true])
+  }, 60_000)
 
   it('names a founder that does not answer', async () => {
     const n1 = await open('n1')
@@ -223,6 +239,14 @@ describe('wrong options get a sentence', () => {
     [() => ({ network: memoryNetwork().join('n1') }), 'network: must come from networkOver'],
     [() => ({ storage: memoryStorage(ids) }), 'storage: must come from storageOver'],
     [() => ({ storage: undefined }), 'data: is not set'],
+    [() => ({ maxCommandBytes: 16 << 20 }), 'Lower maxCommandBytes, or raise maxMessageBytes of networkOver on all replicas'],
+    [() => ({ network: broker.join('n1', { maxMessageBytes: 1 << 20 }) }), 'maxCommandBytes: is 4194304'],
+    [() => ({ maxBytesPerMessage: 16 << 20 }), 'maxBytesPerMessage: is 16777216'],
+    [() => ({ maxSnapshotChunkBytes: 16 << 20 }), 'maxSnapshotChunkBytes: is 16777216'],
+    [() => ({ network: undefined, peers: 'n1=127.0.0.1:7501', maxCommandBytes: 32 << 20 }), 'The network carries only 16777216'],
+    [() => ({ network: undefined, peers: 'n1=<n1>:1' }), 'write a real host, without < and >'],
+    [() => ({ network: undefined, peers: { n1: { host: '<n1>', port: 1 } } }), 'peers: {"host":"<n1>","port":1} is not an address'],
+    [() => ({ network: undefined, peers: 'n1=127.0.0.1:7501', address: '<n1>' }), 'address: "<n1>" is not an address'],
   ])('%#', async (options, sentence) => {
     await expect(open('n1', options())).rejects.toThrow(sentence)
   })

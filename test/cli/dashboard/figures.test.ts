@@ -49,7 +49,7 @@ it('counts a member without a known address as down', () => {
   expect(verdict).toEqual({
     health: 'Degraded',
     summary: 'The cluster takes commands. No replica may fail.',
-    findings: ['n3', 'n4'].map((id) => `${id} answers at no known address. Start it, or add its \`listen\` to --replicas.`),
+    findings: ['n3', 'n4'].map((id) => `${id} does not answer at any known address. Start it, or add its \`listen\` to --replicas.`),
   })
 })
 

@@ -272,7 +272,7 @@ it('commands pass a stopped replica, and without a majority only --stale reads',
   expect(await rxraft('dispatch box/noted 8')).toMatchObject({ code: 0 })
   const { out } = await rxraft(`status --replicas 127.0.0.1:${ports[0]},127.0.0.1:${ports[1]}`)
   expect(out).toMatch(new RegExp(`:${ports[0]} +n1 +–`))
-  expect(out).not.toContain('no known address')
+  expect(out).not.toContain('known address')
   expect(await following.ended).toMatchObject({
     code: 0,
     out: expect.stringMatching(/^\d+\tSkipped\t.*\n\d+\tReduced\tbox\/noted\t–\t8\t–\torigin=operator\n$/),
