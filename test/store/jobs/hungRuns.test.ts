@@ -77,14 +77,18 @@ describe('a run of a schedule', () => {
     expect(warnings).toEqual([expect.stringContaining('"sync" hangs')])
   })
 
-  it.each([null, undefined])('is neither reported nor cut off if `next` then gives %s', (end) => {
+  // At first `next` gives minute 2 also for that minute, which is a failure. A further one is logged an hour later.
+  it.each([
+    [null, ['120000: it gave 120000']],
+    [undefined, ['120000: it gave 120000', '60000: it gave undefined']],
+  ])('is neither reported nor cut off if `next` then gives %s', (end, failures) => {
     let later: number | null | undefined = 2 * minuteMs
     const { runUntil, warnings, ticks } = scheduled({ next: (ms) => (ms < minuteMs ? minuteMs : (later as number)) })
     runUntil(1.5)
     later = end
     runUntil(70)
-    const ofRun = warnings.filter((warning) => !warning.includes('its `next` has failed'))
-    expect([ofRun, ticks.map(({ signal }) => signal.aborted)]).toEqual([[], [false]])
+    const ofNext = failures.map((failure) => expect.stringContaining(`its \`next\` has failed for the time ${failure}`))
+    expect([warnings, ticks.map(({ signal }) => signal.aborted)]).toEqual([ofNext, [false]])
   })
 })
 
