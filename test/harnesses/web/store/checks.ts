@@ -59,6 +59,23 @@ const checks: Readonly<Record<string, Check['check']>> = {
     )
   },
 
+  'a dashboard that starts after a reducer has thrown shows the last message of that reducer': async (page) => {
+    await shop.perform(['dispatch', 'orders/placed', { id: 'unpaid', total: 1, card: 'card-4242' }, 'cy'])
+    // The first error is about `payment`, because that order does not exist.
+    for (const id of ['missing', 'unpaid']) await shop.perform(['refundOnce', id])
+    const dashboard = start(['dashboard', '--port', '0'], { cwd: shop.cwd, env: shop.env })
+    try {
+      await page.goto(await linkOf(dashboard))
+      await sees(page, /reading 'amount'/)
+      await press(page, 'orders/refunded')
+      await link(page, 'Errors of orders/refunded').click()
+      await page.locator('summary').first().waitFor()
+      assert.match((await page.locator('details').allTextContents()).join('\n'), /^[^\n]*orders\/refunded.*reading 'amount'[^\n]*$/)
+    } finally {
+      await dashboard.kill('SIGKILL')
+    }
+  },
+
   'a reader finds the broken reducer, its error, and the changes of a command': async (page, url) => {
     const answers: Promise<string>[] = []
     page.on('requestfinished', (request) =>
