@@ -1,4 +1,4 @@
-import { from, interval, map, type Subscription } from 'rxjs'
+import { interval, map, merge, type Subscription } from 'rxjs'
 import { messageSeq, nodeId, term } from '../../../../src/raft/ids.js'
 import { createRaft, type Message, scanMachine, VirtualScheduler } from '../../../../streams/index.js'
 import { secondWriters } from '../../../../streams/testing/conformance/secondWriters.js'
@@ -55,7 +55,9 @@ const forge = ({ broker, scheduler }: ReturnType<typeof clusterOf>): Subscriptio
     term: term(forgedTerm),
     voteGranted: true,
   }
-  return from(broker.join('n2', { secret: undefined, insecure: true })(interval(500, scheduler).pipe(map(() => vote)))).subscribe()
+  const vote$ = interval(500, scheduler).pipe(map(() => vote))
+  const guesses = [{ secret: undefined, insecure: true }, { secret: 'a guess that is long enough to be a secret' }]
+  return merge(...guesses.map((guess) => broker.join('n2', guess)(vote$))).subscribe()
 }
 
 const play = (seed: number, say: Say): void => {
