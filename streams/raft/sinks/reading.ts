@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { AsyncSubject } from 'rxjs'
 import { BrandedError } from '../../../src/brandedError.js'
-import type { ReadRefusal } from '../../../src/raft/error.js'
+import { overloadedSentence, type ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
@@ -48,7 +48,7 @@ const sentence = (reason: ReadError['reason']): string => {
   if ('message' in reason) return reason.message
   if (reason._tag === 'Aborted') return 'Aborted: nothing was read.'
   if (reason._tag === 'Stopped') return stoppedSentence
-  if (reason._tag === 'Overloaded') return `Overloaded: ${reason.limit} is reached. Nothing was read; try again when some reads are done.`
+  if (reason._tag === 'Overloaded') return overloadedSentence(reason.limit, 'Nothing was read')
   return reason.leader === null
     ? 'The leader is not known, so nothing was read: try again soon.'
     : `The leader changed before the read was confirmed, and is ${reason.leader} now. Nothing was read; try again.`

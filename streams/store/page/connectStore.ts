@@ -163,7 +163,7 @@ const hasRead = { _tag: 'Read' } as const
 const closed = { _tag: 'Waiting', reason: 'The page was closed.' } as const
 
 const refuseRead = (): never => {
-  throw new ReadError({ _tag: 'Stopped', message: `${closed.reason} Nothing was read: call \`connectStore\` for a new page.` })
+  throw new ReadError({ _tag: 'Stopped', message: closed.reason })
 }
 
 /** A page with `offline` has one user for all its life. */

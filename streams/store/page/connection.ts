@@ -80,11 +80,6 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
 /** After a wake-up, a heartbeat that is due has this long to arrive. */
 const graceMs = 1_000
 
-const unsupported = {
-  _tag: 'Unsupported',
-  message: "This page's server runs an older rxraft, which cannot answer `read`. Try again when the servers are upgraded.",
-} as const
-
 /** A page's connection to the cluster. It runs `stepClient` on one WebSocket, and reconnects to the next server. */
 export class ServerConnection {
   readonly connection$: BehaviorSubject<Connection>
@@ -150,7 +145,7 @@ export class ServerConnection {
   catchUp(): Observable<unknown> {
     const { page$, builtFor } = this.options
     const ask$ = defer(() => {
-      if (!this.#mayRead) throw new ReadError(unsupported)
+      if (!this.#mayRead) throw new ReadError({ _tag: 'Unsupported', message: 'The server is too old for `read`: upgrade its rxraft.' })
       const read: Read = { _tag: 'Read', number: ++this.#reads }
       const send$ = defer(() => (this.#outgoing$.next(toJson(read)), EMPTY))
       return merge(this.#read$.pipe(filter(({ number }) => number >= read.number)), send$)

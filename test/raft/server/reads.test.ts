@@ -195,7 +195,7 @@ describe('ReadError', () => {
     },
     {
       reason: { _tag: 'Overloaded', limit: 'maxReads' },
-      message: 'Overloaded: maxReads is reached. Nothing was read; try again when some reads are done.',
+      message: 'Overloaded: maxReads is reached. Nothing was read; try again when some of what is in flight is done.',
     },
   ] as ReadonlyArray<{ readonly reason: ReadError['reason']; readonly message: string }>)('$message', ({ reason, message }) => {
     expect(new ReadError(reason).message).toBe(message)

@@ -75,7 +75,10 @@ it('a read fails at a server of the last release, keeps the connection, and work
   const page = cluster.connect({ webSocket: ToLastRelease })
   const connections: string[] = []
   page.connection$.subscribe(({ _tag }) => connections.push(_tag))
-  await expect(page.read()).rejects.toMatchObject({ reason: { _tag: 'Unsupported' }, message: expect.stringContaining('are upgraded') })
+  await expect(page.read()).rejects.toMatchObject({
+    reason: { _tag: 'Unsupported' },
+    message: expect.stringContaining('upgrade its rxraft'),
+  })
   await page.dispatch(counter.added(1)).result()
   expect(connections).toEqual(['Connecting', 'Following'])
 

@@ -11,22 +11,40 @@ export interface BackoffOptions {
  */
 export class Backoff {
   #ceilingMs: number
-  #isDue = false
-  #isProbe = false
 
   constructor(private readonly options: BackoffOptions) {
     this.#ceilingMs = options.min
   }
 
   nextMs(): number {
-    if (this.#isDue) {
-      this.#isDue = false
-      return 0
-    }
     const { max, random } = this.options
     const delayMs = Math.ceil(this.#ceilingMs * (1 - random() / 2))
     this.#ceilingMs = Math.min(max, this.#ceilingMs * 2)
     return delayMs
+  }
+
+  /** An attempt worked: the next wait begins at `min`. */
+  reset(): void {
+    this.#ceilingMs = this.options.min
+  }
+
+  /** The next attempts fail too until an operator changes something, so wait for the longest time. */
+  exhaust(): void {
+    this.#ceilingMs = this.options.max
+  }
+}
+
+/** The backoff of a caller on TCP, which sometimes has a reason to call again at once. */
+export class CallerBackoff extends Backoff {
+  #isDue = false
+  #isProbe = false
+
+  override nextMs(): number {
+    if (this.#isDue) {
+      this.#isDue = false
+      return 0
+    }
+    return super.nextMs()
   }
 
   /** Something has happened that may change the result, so the next attempt does not wait. */
@@ -47,15 +65,5 @@ export class Backoff {
     const isProbe = this.#isProbe
     this.#isProbe = false
     return isProbe
-  }
-
-  /** An attempt worked: the next wait begins at `min`. */
-  reset(): void {
-    this.#ceilingMs = this.options.min
-  }
-
-  /** The next attempts fail too until an operator changes something, so wait for the longest time. */
-  exhaust(): void {
-    this.#ceilingMs = this.options.max
   }
 }

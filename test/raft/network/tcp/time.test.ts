@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { type AddressInfo, createServer, Socket } from 'node:net'
 import { firstValueFrom, from, NEVER, ReplaySubject, take, toArray } from 'rxjs'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
-import { Backoff } from '../../../../streams/raft/network/tcp/backoff.js'
+import { CallerBackoff } from '../../../../streams/raft/network/tcp/backoff.js'
 import { frameOf, frameType } from '../../../../streams/raft/network/tcp/frame.js'
 import type { Address } from '../../../../src/raft/state/address.js'
 import { plainSockets } from '../../../../streams/raft/network/tcp/sockets.js'
@@ -303,7 +303,7 @@ describe('after a connection was lost', () => {
 describe('the back-off', () => {
   it('doubles from min to max, less a random half, and starts again when asked to', () => {
     const random = [0, 0, 0, 0.999, 0.5, 0, 0]
-    const backoff = new Backoff({ min: 50, max: 300, random: () => random.shift()! })
+    const backoff = new CallerBackoff({ min: 50, max: 300, random: () => random.shift()! })
     expect([1, 2, 3, 4, 5].map(() => backoff.nextMs())).toEqual([50, 100, 200, 151, 225])
     backoff.reset()
     expect(backoff.nextMs()).toBe(50)
