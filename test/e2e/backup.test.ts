@@ -101,7 +101,9 @@ it('the token of a lock rises at each restore of one backup, and at each recover
     const running = servers.map((n) => start(['serve', ...flags(n), '--peers', peers.join()], { cwd, env: patient }))
     await until(urls, agree)
     const env = { RXRAFT_PEERS: peers.join() }
-    tokens.push(Number((await run(['lock', 'job', '--', 'printenv', 'RXRAFT_LOCK_TOKEN'], { cwd, env })).stdout))
+    const { code, stdout, stderr } = await run(['lock', 'job', '--', 'printenv', 'RXRAFT_LOCK_TOKEN'], { cwd, env })
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    tokens.push(Number(stdout))
     await until(urls, (all) => all.every(({ revision }) => revision === tokens.at(-1)! + 1))
     if (then.length > 0) await rxraft(...then)
     await Promise.all(running.map((one) => one.kill('SIGKILL')))
