@@ -97,7 +97,7 @@ it('the token of a lock rises at each restore of one backup, and at each recover
   /** The servers must come to one revision, although each was restored at its own time. */
   const lockAt = async (data: string, servers: ReadonlyArray<number>, ...then: ReadonlyArray<string>): Promise<void> => {
     const urls = servers.map((n) => `http://127.0.0.1:${base + n}`)
-    const flags = (n: number) => ['--id', `n${n}`, '--data', `${data}/n${n}`, '--state', n === 2 ? 'disk' : 'memory']
+    const flags = (n: number) => ['--id', `n${n}`, '--data', `${data}/n${n}`, ...(n === 2 ? ['--state', 'disk'] : [])]
     const running = servers.map((n) => start(['serve', ...flags(n), '--peers', peers.join()], { cwd, env: patient }))
     await until(urls, agree)
     const env = { RXRAFT_PEERS: peers.join() }
