@@ -61,7 +61,7 @@ export const settleDown = (cluster: SimulatedCluster): void => {
 export const longestMs = ({ conditions: { tuning } }: SimulatedCluster): number =>
   (tuning.electionTimeoutMs ?? defaultTuning.electionTimeoutMs).max
 
-/** The time to send the longest snapshot. Some seeds put only 50 bytes into a chunk, and each chunk takes a round trip. */
+/** The time to send the longest snapshot. A chunk may have only 50 bytes, and each takes a round trip. */
 const snapshotMs = (cluster: SimulatedCluster): number => {
   const { calmDelayMs, calmWriteMs, tuning } = cluster.conditions
   const bytes = Math.max(0, ...cluster.running().map(({ snapshots }) => snapshots.current?.size ?? 0))
