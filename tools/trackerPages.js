@@ -94,6 +94,19 @@ const stories = {
     assert.equal(await rowsOf(tab).count(), 0)
   },
 
+  'offline, in a list and an issue that no server has sent': async (profile) => {
+    const link = await switchableLink(profile)
+    const tab = await logIn(profile, 'ivy')
+    await link(false)
+    await enter(tab, 'New team', 'ivy')
+    await file(tab, 'In a new team')
+    await rowsOf(tab).click()
+    await tab.getByText('may have more comments').waitFor()
+    await tab.goBack()
+    await link(true)
+    await isSavedOnce(tab, 'In a new team')
+  },
+
   'a declined edit shows its text': async (profile) => {
     const tab = await withTeam(profile, 'joe')
     await enter(tab, 'New team', 'acme')

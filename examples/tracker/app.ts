@@ -119,3 +119,10 @@ export const app = { slices: { work }, version: 1 }
 
 export type State = AppState<typeof app>
 export type Command = AppCommand<typeof app>
+
+/** The issues of one list. With `assignee: null`, it has those of everyone. */
+export const issuesOn = (
+  { work: { issues } }: State,
+  { team, status, assignee }: Pick<Issue, 'team' | 'status' | 'assignee'>,
+  page = {},
+) => (assignee === null ? issues.by('board', [team, status], page) : issues.by('assigned', [team, assignee, status], page))

@@ -1,5 +1,5 @@
-import { useInfiniteQuery } from 'rxraft/react'
-import { newId, Status, statusNames, Title, work } from '../app.js'
+import { useInfiniteQuery, useSelect } from 'rxraft/react'
+import { type Issue, issuesOn, newId, Status, statusNames, Title, work } from '../app.js'
 import { user } from './login.js'
 import { Avatar, Byline, Entry, More, Result } from './parts.js'
 import { linkTo, type Place } from './place.js'
@@ -9,6 +9,8 @@ import { page, send } from './session.js'
 export const Board = ({ place }: { place: Place & { team: string } }) => {
   const { team, status, assignee } = place
   const board = useInfiniteQuery(page, 'board', { team, status, assignee }, { rows: ({ issues }) => issues })
+  // A list that no server has sent yet shows the issues that the page knows, such as those that were filed offline.
+  const known = useSelect(page.optimistic, (state) => issuesOn(state, place, { reverse: true, limit: 50 }))
   const file = (title: string): void => {
     void send(work.filed({ team, id: newId(), title }))
     location.hash = linkTo({ team })
@@ -27,20 +29,11 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
           Assigned to {assignee === null || assignee === user ? 'me' : assignee}
         </a>
       </nav>
+      {board._tag === 'Loading' && <List rows={[...known]} />}
       <Result of={board}>
         {({ issues }) => (
           <>
-            <ul className="list">
-              {board.rows.map(([, issue]) => (
-                <li key={issue.id}>
-                  <a className={`dot ${issue.status}`} href={linkTo({ team, issue: issue.id })}>
-                    {issue.title}
-                  </a>
-                  {issue.assignee !== null && <Avatar name={issue.assignee} />}
-                  <Byline name={issue.author} at={issue.filedAt} />
-                </li>
-              ))}
-            </ul>
+            <List rows={board.rows} />
             {issues.size === 0 && <p className="note">There are no such issues.</p>}
             <More of={board} />
           </>
@@ -49,3 +42,17 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
     </>
   )
 }
+
+const List = ({ rows }: { rows: ReadonlyArray<readonly [string, Issue]> }) => (
+  <ul className="list">
+    {rows.map(([key, { team, id, title, status, assignee, author, filedAt }]) => (
+      <li key={key}>
+        <a className={`dot ${status}`} href={linkTo({ team, issue: id })}>
+          {title}
+        </a>
+        {assignee !== null && <Avatar name={assignee} />}
+        <Byline name={author} at={filedAt} />
+      </li>
+    ))}
+  </ul>
+)

@@ -37,6 +37,7 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
               </li>
             ))}
           </ul>
+          {result._tag === 'Loading' && <p className="note">Waiting for a server, which may have more comments…</p>}
           <More of={result} />
         </>
       )}

@@ -1,7 +1,7 @@
 import { queryFor, type StoreCommand } from 'rxraft/store'
 import { where } from 'rxraft/ws'
 import { z } from 'zod'
-import { IssueRef, keyOf, Name, type State, Status, work } from '../app.js'
+import { IssueRef, issuesOn, keyOf, Name, type State, Status, work } from '../app.js'
 
 /* What a page may see and send. Pages import only the type of `queries`, so this code stays at the server. */
 
@@ -21,9 +21,8 @@ const isMember = ({ work }: State, { team }: { team: string }, { user }: { user:
 export const queries = {
   board: query(z.object({ team: Name, status: Status, assignee: Name.nullable(), limit }), {
     allow: isMember,
-    select: ({ work: { issues } }, { team, status, assignee, limit }) => {
-      const find = (status: Status, page = {}) =>
-        assignee === null ? issues.by('board', [team, status], page) : issues.by('assigned', [team, assignee, status], page)
+    select: (state, { team, status, assignee, limit }) => {
+      const find = (status: Status, page = {}) => issuesOn(state, { team, status, assignee }, page)
       return {
         issues: find(status, { reverse: true, limit }),
         counts: { todo: find('todo').size, doing: find('doing').size, done: find('done').size },
