@@ -226,3 +226,13 @@ describe('bounded are', () => {
     expect([slow.rstCode, await status]).toEqual([2, '0'])
   })
 })
+
+it.each([
+  ['/health', 200, '{"health":"true","reason":""}'],
+  ['/livez?verbose', 200, '[+]serializable_read ok\nok\n'],
+  ['/metrics', 405, ''],
+])('a GET of %s over HTTP/2 gets %d, because Kubernetes sends its probes that way', async (path, status, body) => {
+  const stream = sessionTo(port).request({ ':path': path })
+  const [headers] = (await once(stream, 'response')) as unknown[]
+  expect([headers, Buffer.concat(await stream.toArray()).toString()]).toMatchObject([{ ':status': status }, body])
+})
