@@ -149,7 +149,9 @@ export const withoutLeader = (asked: ReadonlyArray<Asked>): string => {
   const statuses = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.status] : []))
   const needed = [...new Set(statuses.flatMap(({ neededVotes = [] }) => neededVotes))]
   const silent = needed.filter((id) => !statuses.some((status) => status.id === id)).sort()
-  if (silent.length > 0)
+  // Before the founding no server knows a user, so a server that runs may refuse to say its name.
+  const unnamed = asked.filter(({ answer }) => either.isLeft(answer) && answer.left.tag === 'NoUsers')
+  if (silent.length > unnamed.length)
     return `No leader is known. The first election, also after an upgrade, needs every server: start ${silent.join(' and ')}. If a server is lost for good, start the others with --lost NAME (docs/lost-data.md says what it means).`
   return needed.length > 0
     ? 'No leader is known yet. The first election needs every server, and all of them run. If it takes more than some seconds, look at their logs: empty servers with an autopilot wait for `rxraft found` or a restore.'

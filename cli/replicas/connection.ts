@@ -128,7 +128,7 @@ const closed = ({ sockets }: Cluster, { payload }: Frame): Failure<'Refused'> =>
   if (code !== 'certificate')
     return refused(
       'NotUnderstood',
-      'It runs a release of rxraft without this command line: upgrade it. If it is `rxraft serve`, name its HTTP port in --endpoints.',
+      'It does not take this command. If it is `rxraft serve`, name its HTTP port in --endpoints, and skip `rxraft found` unless it has --autopilot. If it runs an older release of rxraft, upgrade it.',
     )
   return sockets === plainSockets
     ? refused('Denied', 'It has neither a secret nor certificates, so it answers only on loopback.')

@@ -54,4 +54,9 @@ describe('without a leader, `rxraft status` says', () => {
     { why: 'that they may wait for an operator', needed: ['n1'], says: /`rxraft found` or a restore/ },
     { why: 'later, that a majority is enough', needed: [], says: /check that a majority .* `rxraft recover --help`/ },
   ])('$why', ({ needed, says }) => expect(withoutLeader([needing(needed)])).toMatch(says))
+
+  it('that servers which know no users yet do run', () => {
+    const refusing: Asked = { endpoint: 'n2', answer: either.left({ tag: 'NoUsers', message: '' }) }
+    expect(withoutLeader([needing(['n1', 'n2', 'n3']), refusing, refusing])).toMatch(/`rxraft found` or a restore/)
+  })
 })
