@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { cp, mkdtemp, readdir, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { clockCount } from '../../src/raft/clockCount.js'
 import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, storeIn, until } from './servers.js'
 
@@ -25,6 +26,7 @@ interface Told {
 const toldBy = ({ stdout }: { readonly stdout: string }): Told => JSON.parse(stdout.trimEnd().split('\n').at(-1)!) as Told
 
 it('one of three servers is left after writes: its cluster goes on under a new name, and grows to three again', async () => {
+  const began = Date.now()
   const base = await freePortBase()
   const url = (n: number): string => `http://127.0.0.1:${base + n}`
   const place = (n: number): string => `n${n}=127.0.0.1:${base + 100 + n}/${base + n}`
@@ -77,7 +79,9 @@ it('one of three servers is left after writes: its cluster goes on under a new n
   )
   await rxraft(0, 'member', 'add', place(2), place(3), '--endpoints', url(1))
   // Another history: no revision that a client of the old cluster may know comes again.
-  expect((await rxraft(0, 'put', 'after', 'it', '--endpoints', url(1))).stdout).toMatch(/^revision 1,?00\d,?\d{3},?\d{3}\n$/)
+  const { stdout: written } = await rxraft(0, 'put', 'after', 'it', '--endpoints', url(1))
+  const revision = Number(/^revision (\d+)\n$/.exec(written)?.[1])
+  expect([revision > clockCount(began), revision < clockCount(Date.now())]).toEqual([true, true])
   await until([1, 2, 3].map(url), (all) => agree(all) && all.every(({ keys }) => keys === held.keys.size + 1))
   await Promise.all([n1, ...joined].map((one) => one.kill('SIGTERM')))
   for (const id of ids) {
