@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net'
 import type { Auth } from '../../../src/kv/auth/state.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { isLoopback } from '../../base/net/interfaces.js'
@@ -19,8 +18,14 @@ interface ClientPort extends ClientPortTuning {
   readonly users: object | null
 }
 
+/** A socket of Node, by its structure, because a browser's program may compile these declarations too. */
+interface Caller {
+  readonly remoteAddress?: string | undefined
+  readonly localAddress?: string | undefined
+}
+
 /** True for a caller from whom a port could ask no proof. `users` are those of the replica that would answer. */
-export type IsUnproven = (caller: Socket, users: { readonly auth: () => Auth }) => boolean
+export type IsUnproven = (caller: Caller, users: { readonly auth: () => Auth }) => boolean
 
 /** Throws `InvalidOption` if the port could never ask for a proof. */
 export const unprovenAt = ({ host, users, storeUsers, openClients }: ClientPort, asksForCertificates: boolean): IsUnproven => {
