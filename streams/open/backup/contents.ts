@@ -84,7 +84,7 @@ export const raftContents = <C>(
           defaultIfEmpty(stopped),
         )
   const readIndex = (): Observable<ReadEvent<LogIndex>> => raft.readIndex().pipe(mergeMap(shown))
-  const servers = linearizableReads({ raft: { readIndex }, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
+  const servers = linearizableReads({ readIndex, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
   return async (options) => {
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       const before = await servers.read(undefined, options)

@@ -135,10 +135,10 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
       takeUntil(stopped$),
     )
     .subscribe()
-  const readIndex = () => merge(stopped$.pipe(map(refuseRead)), connection.catchUp().pipe(map(() => hasRead)))
+  const readIndex = () => merge(stopped$.pipe(map(refuseRead)), connection.catchUp())
   return {
     ...reader,
-    ...linearizableReads({ raft: { readIndex }, state: reader.getState, scheduler, maxReads }),
+    ...linearizableReads({ readIndex, state: reader.getState, scheduler, maxReads }),
     ...(queries?.createApi(reader, outbox) ?? withoutQueries),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
@@ -158,7 +158,6 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
 }
 
 const maxReads = 10_000
-const hasRead = { _tag: 'Read' } as const
 
 const closed = { _tag: 'Waiting', reason: 'The page was closed.' } as const
 

@@ -142,7 +142,7 @@ export class ServerConnection {
    * Emits once the page has all that was committed at the subscription. It asks over each connection anew, and fails
    * with a `ReadError` at a server that cannot answer.
    */
-  catchUp(): Observable<unknown> {
+  catchUp(): Observable<Read> {
     const { page$, builtFor } = this.options
     const ask$ = defer(() => {
       if (!this.#mayRead) throw new ReadError({ _tag: 'Unsupported', message: 'The server is too old for `read`: upgrade its rxraft.' })

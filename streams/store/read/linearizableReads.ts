@@ -23,14 +23,14 @@ export interface LinearizableReads<S> {
 type Waited = Exclude<ReadEvent<unknown>, { readonly _tag: 'Read' }> | { readonly _tag: 'Read' }
 
 interface ReadOptions<S> {
-  readonly raft: { readonly readIndex: () => Observable<Waited> }
+  readonly readIndex: () => Observable<Waited>
   /** Null while this server must not serve its state. */
   readonly state: () => S | null
   readonly scheduler: SchedulerLike
   readonly maxReads: number
 }
 
-export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadOptions<S>): LinearizableReads<S> => {
+export const linearizableReads = <S>({ readIndex, state, scheduler, maxReads }: ReadOptions<S>): LinearizableReads<S> => {
   let waiting = 0
   /** One subscriber does it all: a pipe of operators for each read would cost more than the read itself. */
   const read$ = <T>(select: (state: S) => T = (all) => all as unknown as T): Observable<T> => {
@@ -51,7 +51,7 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadO
       }
       const askLater = (): void => (subscriber.closed ? undefined : subscriber.add(timer(retryMs, scheduler).subscribe(ask)))
       const ask = (): void =>
-        subscriber.add(raft.readIndex().subscribe({ next: answer, error: (error: unknown) => subscriber.error(error), complete: askLater }))
+        subscriber.add(readIndex().subscribe({ next: answer, error: (error: unknown) => subscriber.error(error), complete: askLater }))
       ask()
     })
   }

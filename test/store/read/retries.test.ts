@@ -8,7 +8,7 @@ it('a read without a leader holds only the timer of its next try, also with a sc
   const scheduler = new VirtualTimeScheduler(VirtualAction, 20 * retryMs)
   const schedule = jest.spyOn(scheduler, 'schedule')
   const readIndex = () => of<ReadEvent<unknown>>({ _tag: 'NotLeader', leader: null })
-  linearizableReads({ raft: { readIndex }, state: () => 1, scheduler, maxReads: 1 })
+  linearizableReads({ readIndex, state: () => 1, scheduler, maxReads: 1 })
     .read$()
     .subscribe()
   scheduler.flush()
