@@ -2,6 +2,7 @@ import { Subscription } from 'rxjs'
 import { splitUrl } from '../../base/http/path.js'
 import type { EtcdContext } from './context.js'
 import { healthAt, type ProbeAnswer } from './health.js'
+import { errorCodes } from './http2/frame.js'
 import { headerBlock } from './http2/hpack.js'
 import type { Stream } from './http2/stream.js'
 
@@ -25,5 +26,7 @@ const send = (stream: Stream, { isWell, text }: ProbeAnswer): void => {
     ]),
   )
   stream.write(Buffer.from(text))
-  stream.end(headerBlock([]))
+  // Anybody may probe, so an answer that its client does not take must not keep the place of a call.
+  if (stream.waitingBytes > 0) stream.reset(errorCodes.flowControl)
+  else stream.end(headerBlock([]))
 }

@@ -176,6 +176,17 @@ describe('bounded are', () => {
     expect(third!.rstCode).toBe(7)
   })
 
+  it('the probes whose clients take no answer, which keep no call out', async () => {
+    const { port: at } = await listening({ maxRequests: 1, maxWatches: 1 })
+    const stingy = connect(`http://127.0.0.1:${at}`, { settings: { initialWindowSize: 0 } }).on('error', () => undefined)
+    lifetime.add(() => stingy.destroy())
+    const probe = () => stingy.request({ ':path': '/livez' }).on('error', () => undefined)
+    await Promise.all([probe(), probe()].map((stream) => once(stream, 'response')))
+    const put = begin(sessionTo(at), '/etcdserverpb.KV/Put')
+    put.end(framed(putRequest.encode({ ...noPut, key: bytes('after probes') })))
+    expect(await Promise.race([statusOf(put), closeOf(put)])).toBe('0')
+  })
+
   it('the clients that wait for a lock', async () => {
     const { port: at } = await listening({ maxWatches: 1 })
     const lock = (): ClientHttp2Stream => {
