@@ -30,6 +30,9 @@ export interface Parcel {
 
 const lengthBytes = 4
 
+/** An envelope has some hundred bytes. The bounds for waiting parcels count only their content, so it needs its own. */
+const maxEnvelopeBytes = 4_096
+
 export const encodeParcel = ({ envelope, content }: Parcel): Uint8Array => {
   const json = Buffer.from(JSON.stringify(envelope))
   const length = Buffer.allocUnsafe(lengthBytes)
@@ -41,7 +44,9 @@ export const encodeParcel = ({ envelope, content }: Parcel): Uint8Array => {
 export const parcelIn = (bytes: Uint8Array): Parcel | null =>
   unlessThrown(() => {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    const end = lengthBytes + buffer.readUInt32BE()
+    const length = buffer.readUInt32BE()
+    if (length > maxEnvelopeBytes) return null
+    const end = lengthBytes + length
     const envelope: unknown = JSON.parse(buffer.toString('utf8', lengthBytes, end))
     return Envelope.is(envelope) ? { envelope, content: bytes.subarray(end) } : null
   }) ?? null

@@ -13,6 +13,7 @@ import {
 } from '../../../../streams/index.js'
 import { networkOver, type NetworkOverOptions } from '../../../../streams/node.js'
 import { maxQueued, sendTimeoutMs } from '../../../../streams/raft/network/bytes/outbox.js'
+import { encodeParcel, parcelIn } from '../../../../streams/raft/network/bytes/parcel.js'
 import { numbersPerSecond } from '../../../../streams/raft/network/bytes/piece.js'
 import { maxUnfinished, Reassembly } from '../../../../streams/raft/network/bytes/reassembly.js'
 import { networkConformance } from '../../../../streams/testing.js'
@@ -288,6 +289,15 @@ describe('a run that a server has not met', () => {
     large.send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
     expect(small.received(small.again)).toMatchObject([{ seq: 2 }, { seq: 3 }])
     expect(large.received(large.again)).toHaveLength(maxQueued.parcels)
+  })
+
+  it('cannot hide bytes from that bound in its envelopes', () => {
+    const padded = (length: number) => {
+      const envelope = { kind: 'Message' as const, founding: 'x'.repeat(length), incarnation, run, constants: {} }
+      return parcelIn(encodeParcel({ envelope, content: new Uint8Array(0) }))
+    }
+    expect(padded(1_000)?.envelope.kind).toBe('Message')
+    expect(padded(5_000)).toBeNull()
   })
 
   it('is not heard from a recording, though that has a proof, and the next run of its server answers', () => {
