@@ -623,7 +623,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     const n2 = start(cluster.machine('n2'))
     ok(await cluster.until(() => isReady(n2)))
     await cluster.wait(1_000)
-    n2.stop(1_900)
+    n2.stop(3_600) // n1 leads again only after its probe of n2 has failed, which takes two seconds.
     kill(n1)
     const all = [start(n1), n2, start(cluster.machine('n3'))]
     await expectAlways(cluster, 7_000, () => !all.every((one) => isReady(one)) || cluster.voters().length === 3)
@@ -757,6 +757,9 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
 
   'a leader that lacks a slice hands over at once if its successor has crashed': async (cluster) => {
     await runningWithBilling(cluster)
+    // The first lead of b1 adds its slice. Until the statuses say that all founders lack it, one may hand over to another.
+    storeOf(cluster.leader()!).raft.transferLeadership('b1')
+    await cluster.wait(61_000) // By then b1 has forgotten its hand-over.
     const leaders = new Map<number, string>()
     cluster.onState = ({ id, role, currentTerm }) => void (role._tag === 'Leader' && leaders.set(currentTerm, id))
     cluster.passes = (from, _, message) => message?._tag !== 'PreVote' || from?.id === 'b1'
