@@ -1,4 +1,4 @@
-# What `.ci/run` and `.ci/release` share: a scratch folder, Node 24, and ways to get programs and to run phases.
+# What `.ci/run` and `.ci/release` share: a scratch folder, Node 26, and ways to get programs and to run phases.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -78,10 +78,10 @@ unpack_debian() {
 count_cores() { node -p 'Math.min(os.availableParallelism(), 8)'; }
 
 # The Node that users have.
-use_node_24() {
-  [ "$(node -p 'parseInt(process.versions.node)')" = 24 ] && return
-  from_conda node24 nodejs=24
-  PATH=$scratch/node24/bin:$PATH
+use_node_26() {
+  [ "$(node -p 'parseInt(process.versions.node)')" = 26 ] && return
+  from_conda node26 nodejs=26
+  PATH=$scratch/node26/bin:$PATH
 }
 
 install_test_programs() {
@@ -119,7 +119,7 @@ begin() {
     declare -F "phase_$phase" > /dev/null || { echo "\"$phase\" is not a phase. Choose from: ${phases[*]}" >&2 && exit 2; }
   done
   touch "$scratch/phases"
-  use_node_24
+  use_node_26
   cores=$(count_cores)
   kept=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/rxraft
   PATH=$PATH:$kept

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     # The gate takes Chromium and promtool from Debian. `--init` reaps the processes that tests kill.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     timeout-minutes: 60
     strategy:
@@ -44,6 +44,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm test

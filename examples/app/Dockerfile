@@ -1,12 +1,12 @@
 # An image of app.mjs. Build it in the root of the project:
 #   docker build --file examples/app/Dockerfile --tag app:local .
 # Your own app needs only the second stage, with `npm ci`.
-FROM node:24-slim AS package
+FROM node:26-slim AS package
 WORKDIR /build
 COPY . .
 RUN npm ci && mkdir /package && npm pack --pack-destination /package
 
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /app
 COPY --from=package /package /package
 RUN npm install /package/*.tgz rxjs@7 zod@4 && rm -r /package && install --directory --owner node /data /archive
