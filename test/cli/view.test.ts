@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { of } from 'rxjs'
 import type { Io } from '../../cli/io.js'
 import { bar, count, duration, size, sparkline } from '../../cli/view/format.js'
@@ -141,10 +142,10 @@ describe('a frame after a frame', () => {
   })
 })
 
-it('a terminal that reports no size gets the picture too', () => {
+it('a terminal that reports no size gets the picture too', async () => {
   const stdout = Object.assign(new PassThrough(), { columns: 0, rows: 0 })
   new Screen(stdout as unknown as Io['stdout'], false).shown(of(beginning)).subscribe().unsubscribe()
-  expect(String(stdout.read())).toContain('npx rxraft put greeting hello')
+  expect(await text(stdout.end())).toContain('npx rxraft put greeting hello')
 })
 
 describe('lines of pieces', () => {

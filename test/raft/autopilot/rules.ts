@@ -757,7 +757,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
 
   'a leader that lacks a slice hands over at once if its successor has crashed': async (cluster) => {
     await runningWithBilling(cluster)
-    // The first lead of b1 adds its slice. Until the statuses say that all founders lack it, one may hand over to another.
+    // The first lead of b1 adds its slice. Until the statuses show that, one founder may hand over to another.
     storeOf(cluster.leader()!).raft.transferLeadership('b1')
     await cluster.wait(61_000) // By then b1 has forgotten its hand-over.
     const leaders = new Map<number, string>()

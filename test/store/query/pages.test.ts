@@ -112,7 +112,8 @@ describe('a page', () => {
     await page.goOffline()
     await page.goOnline()
     expect(board.all.map(shown)).toEqual(['Loading', 'Live abc… |', 'Stored abc… |', 'Live abc… |'])
-    expect(page.wire.heard.length).toBeLessThan(500)
+    const [, kept, resent] = /^{"_tag":"Welcome".*?}{"_tag":"Snapshot".*?"kept":(.*?),"parts":1}(.*)$/.exec(page.wire.heard)!
+    expect([JSON.parse(kept!), resent]).toEqual([['work', '/["board",{"team":"acme"}]', '/["issue","e"]'], '{}'])
     await page.goOffline()
     await dispatch(work.edited(['e', { title: 'other' }]))
     await page.goOnline()
