@@ -9,7 +9,7 @@ import { listen } from './listen.js'
 
 const valid = { from: new Date(Date.now() - 3_600_000), until: new Date(Date.now() + 3_600_000) }
 const [authority, foreign] = [await newAuthority('test', valid), await newAuthority('foreign', valid)]
-const server = await certify(authority, { name: 'server', proves: ['127.0.0.1'] }, valid)
+const server = await certify(authority, { name: 'server', proves: ['127.0.0.1', 'localhost'] }, valid)
 const ada = await certify(authority, { name: 'ada', proves: [] }, valid)
 const root = await certify(authority, { name: 'root', proves: [] }, valid)
 const eve = await certify(authority, { name: 'eve', proves: [] }, valid)
@@ -31,13 +31,13 @@ const started = async (credentials: HttpCredentials, etcdTls: HttpCredentials | 
   return port
 }
 
-/** The client `etcd3`, with these credentials. */
+/** The client `etcd3`, with these credentials. On Node 26 it speaks TLS only to a name, and not to an IP address. */
 const clientOf = (port: number, { ca: believed, cert, key }: Partial<Credentials>): Etcd3 => {
   const credentials = {
     rootCertificate: Buffer.from(believed ?? ''),
     ...(cert && { certChain: Buffer.from(cert), privateKey: Buffer.from(key!) }),
   }
-  return new Etcd3({ hosts: `https://127.0.0.1:${port}`, credentials })
+  return new Etcd3({ hosts: `https://localhost:${port}`, credentials })
 }
 
 const put = async (port: number, credentials: Partial<Credentials>): Promise<unknown> => {
@@ -90,7 +90,7 @@ describe('TLS', () => {
     const tls$ = new BehaviorSubject(tls)
     const port = await started(tls, tls$)
     expect(await put(port, { ca })).toMatchObject(written)
-    tls$.next({ ca, ...(await certify(foreign, { name: 'server', proves: ['127.0.0.1'] }, valid)) })
+    tls$.next({ ca, ...(await certify(foreign, { name: 'server', proves: ['127.0.0.1', 'localhost'] }, valid)) })
     expect(await put(port, { ca: foreign.cert })).toMatchObject(written)
     await expect(put(port, { ca })).rejects.toThrow('UNAVAILABLE')
   })
