@@ -2,22 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import { answer, slice } from '../../streams/store.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
 import { counter, ids, running } from '../store/cluster.js'
+import { collectUntil } from '../collector.js'
 
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
-
-/** The engine may hold an object for a moment, as while it compiles. A leak outlasts all collections. */
-const collectUntil = async (isFreed: () => boolean): Promise<void> => {
-  for (let tries = 0; tries < 50 && !isFreed(); tries++) await pause(200).then(() => collect())
-}
+const collectSlowlyUntil = (isFreed: () => boolean): Promise<void> => collectUntil(isFreed, () => pause(200))
 
 it('a replica frees the log that it began with', async () => {
   const data = mkdtempSync(join(tmpdir(), 'rxraft-memory-'))
@@ -31,7 +24,7 @@ it('a replica frees the log that it began with', async () => {
     const entry = await firstValueFrom(store.raft.state$).then(({ log }) => new WeakRef(log.at(log.lastIndex)!))
     for (let i = 0; i < 30; i++) await store.dispatch(counter.added(1)).result()
     // The autopilot has the state of its last step.
-    await collectUntil(() => entry.deref() === undefined)
+    await collectSlowlyUntil(() => entry.deref() === undefined)
     expect([entry.deref(), store.getState().counter]).toEqual([undefined, 31])
   } finally {
     await firstValueFrom(store.close())
@@ -47,7 +40,7 @@ it('a replica frees the bytes of the snapshot that it began with', async () => {
   store.raft.restore$.subscribe(({ data }) => read.push(new WeakRef(data)))
   store.start()
   run(2_000)
-  await collectUntil(() => read.every((data) => data.deref() === undefined))
+  await collectSlowlyUntil(() => read.every((data) => data.deref() === undefined))
   expect([read.map((data) => data.deref()?.length), store.getState().counter]).toEqual([[undefined], 6])
 })
 
@@ -63,7 +56,7 @@ it('a replica frees the states from the time of a migration, and the last one th
   expect(store('n1').getState().counter).toBe(10)
   for (let i = 0; i < 3; i++) endOf(counter.added(1))
   const outdated = () => states.flatMap((state) => state.deref() ?? []).filter((state) => state.counter !== 13)
-  await collectUntil(() => outdated().length === 0)
+  await collectSlowlyUntil(() => outdated().length === 0)
   expect([outdated(), store('n1').getState()]).toEqual([[], { counter: 13 }])
 })
 
@@ -79,7 +72,7 @@ it('an old replica, such as that of a stalled reader, keeps only few of the late
     run(100)
   }
   const kept = () => answers.filter((answer) => answer.deref() !== undefined).length
-  await collectUntil(() => kept() < 10)
+  await collectSlowlyUntil(() => kept() < 10)
   expect([answers.length, old.version]).toEqual([20, 1])
   expect(kept()).toBeLessThan(10)
 })

@@ -1,7 +1,4 @@
 import 'fake-indexeddb/auto'
-import { setImmediate as nextTask } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { concat, EMPTY, filter, firstValueFrom, lastValueFrom, NEVER, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
@@ -9,11 +6,10 @@ import { createRaft, memoryNetwork, memoryStorage, utf8 } from '../../../streams
 import type { AppliedCommand, DurableStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
 import { indexedDbStorage } from '../../../streams/raft/storage/indexedDb/indexedDbStorage.js'
 import { lockAsBrowsersDo } from '../../base/browser/locks.js'
+import { collectUntil } from '../../collector.js'
 import { type Options, shouting } from './cluster.js'
 
 lockAsBrowsersDo()
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
 
 /** Keeps only its last command. It is open while it is subscribed to. */
 const durable = (): DurableStateMachine<string, string> => {
@@ -48,8 +44,7 @@ it.each<readonly [string, Pick<Options, 'storage' | 'stateMachine' | 'snapshots'
   try {
     const entry = await firstValueFrom(server.state$).then(({ log }) => new WeakRef(log.at(logIndex(2))!))
     for (let i = 0; i < 6 * everyEntries; i++) await lastValueFrom(server.propose('more'))
-    await nextTask()
-    collect()
+    await collectUntil(() => entry.deref() === undefined)
     expect(entry.deref()).toBeUndefined()
   } finally {
     await lastValueFrom(server.close())

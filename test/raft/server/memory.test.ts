@@ -1,6 +1,4 @@
 import { expect, it } from '@jest/globals'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { map, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { Log } from '../../../src/raft/state/log.js'
@@ -9,13 +7,8 @@ import { createRaft } from '../../../streams/raft/server/createRaft.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { collect, collectUntil } from '../../collector.js'
 import { now } from './cluster.js'
-
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
-
-/** A value from a `WeakRef` stays in memory until the present task ends. */
-const nextTask = () => new Promise((resolve) => setImmediate(resolve))
 
 it('commands that the log has dropped are freed', async () => {
   const scheduler = new VirtualScheduler()
@@ -39,24 +32,23 @@ it('commands that the log has dropped are freed', async () => {
     for (let i = 0; i < count; i++) server.propose(new Uint8Array(100))
     run()
   }
-  const alive = async (): Promise<number> => {
-    await nextTask()
-    collect()
-    return commands.filter((command) => command.deref() !== undefined).length
-  }
+  const alive = (): number => commands.filter((command) => command.deref() !== undefined).length
 
   server.start()
   run()
   propose(2_000)
-  expect(await alive()).toBe(2_000)
+  await collect()
+  expect(alive()).toBe(2_000)
 
   const held: { log?: Log } = { log: now(server.state$)!.log }
   propose(1_000)
   expect(now(server.state$)!.log).toMatchObject({ base: { index: 3_001 }, bytes: 0 })
-  expect(await alive()).toBeGreaterThanOrEqual(2_000)
+  await collect()
+  expect(alive()).toBeGreaterThanOrEqual(2_000)
   expect(held.log?.lastIndex).toBe(2_001)
 
   delete held.log
   propose(10)
-  expect(await alive()).toBe(10)
+  await collectUntil(() => alive() === 10)
+  expect(alive()).toBe(10)
 })

@@ -1,12 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, type Entry } from '../../../src/raft/state/entry.js'
 import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { commonPrefix, keptPrefix, type Log, type LogBase } from '../../../src/raft/state/log.js'
+import { collectUntil } from '../../collector.js'
 
 /** The slow, obvious twin: every entry since the very first one, and the number of those that were dropped. */
 class ArrayLog {
@@ -173,8 +172,6 @@ describe('the log is a value', () => {
   })
 
   it('frees compacted entries', async () => {
-    setFlagsFromString('--expose-gc')
-    const collect = runInNewContext('gc') as () => void
     const dropped: WeakRef<Entry>[] = []
     const kept: WeakRef<Entry>[] = []
     const grown = (): Log => {
@@ -183,8 +180,7 @@ describe('the log is a value', () => {
       return logFrom(bootstrapped, entries).compactTo(logIndex(2_500))
     }
     const log = grown()
-    await new Promise(setImmediate) // A WeakRef keeps its target until the turn ends.
-    collect()
+    await collectUntil(() => dropped.every((ref) => ref.deref() === undefined))
     expect(dropped.filter((ref) => ref.deref() !== undefined)).toEqual([])
     expect(kept.filter((ref) => ref.deref() === undefined)).toEqual([])
     expect(log.lastIndex).toBe(3_000)

@@ -1,16 +1,11 @@
-import { setImmediate as nextTask } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { atOnce, shared } from '../../../src/service/timeSlices.js'
 import { TrackedRun } from '../../../src/store/query/tracking.js'
 import { selectForPage } from '../../../src/store/query/pageResult.js'
 import { createCursorCipher } from '../../../streams/store/serve/signing.js'
 import { tableFrom } from '../../../streams/store.js'
+import { collectUntil } from '../../collector.js'
 import { issue, queries } from './work.js'
-
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
 
 const selected = () => {
   const state = { work: { issues: tableFrom({ a: issue(1) }).index('board', ['team', 'status', 'rank']) } }
@@ -22,7 +17,6 @@ const selected = () => {
 it('a result that is made does not keep the state of its run', async () => {
   const { state, making } = selected()
   const made = atOnce(making())
-  await nextTask()
-  collect()
+  await collectUntil(() => state.deref() === undefined)
   expect([state.deref() === undefined, atOnce(making()) === made, made.size.rows]).toEqual([true, true, 1])
 })
