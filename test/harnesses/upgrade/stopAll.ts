@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { inDirectory } from '../../../bench/processes.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
+import { newestVersion, oldestPeerVersion } from '../../../src/raft/state/version.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { seeded } from '../../../streams/testing.js'
 import { freePortBase, killAll } from '../../e2e/processes.js'
@@ -14,7 +14,8 @@ import { follow, newest, operate, prefixes, type UpgradeOptions, versionIn, vers
 
 /*
  * The upgrade from any release. All its servers are killed while clients write and read. A majority starts with this
- * build, and must serve in the newest formats. The last server follows later, and no acknowledged write may be lost.
+ * build, and must serve in the formats of the last release, which the last server might run. Once that server has
+ * followed, the cluster must have the newest versions. No acknowledged write may be lost.
  */
 
 interface StopReport extends LoadReport {
@@ -51,7 +52,7 @@ export const stopServers = (options: UpgradeOptions): Promise<StopReport> =>
       // The first election after the first build needs every server.
       for (const id of before === null ? all : all.slice(0, -1)) await servers.upgrade(id, to)
       if (before !== null) await servers.end(all.at(-1)!)
-      await follow(servers, (running) => running.every(({ clusterVersion }) => clusterVersion === newestVersion))
+      await follow(servers, (running) => running.every(({ clusterVersion = 1 }) => clusterVersion >= oldestPeerVersion))
       await step('a majority runs the new build')
       await servers.upgrade(all.at(-1)!, to)
       await follow(servers, (running) => running.every((status) => versionsIn(status) === newest))
@@ -89,7 +90,8 @@ export const stopScans = (options: UpgradeOptions): Promise<StopReport> =>
   underLoad('test/harnesses/upgrade/scanReplica.mjs', options, async (load) => {
     await load.step('n1 leads with the old build', load.replicas.lead('n1'))
     const before = `version ${(await load.replicas.until())[0]!.clusterVersion}`
-    await stopAndStart(load, options, 1, ({ clusterVersion }) => clusterVersion === newestVersion)
+    await stopAndStart(load, options, 1, ({ clusterVersion }) => clusterVersion === oldestPeerVersion)
+    await load.replicas.until(({ clusterVersion }) => clusterVersion === newestVersion)
     await load.end()
     await load.checkCounts()
     return { before, ...load.report }
