@@ -5,9 +5,10 @@ import type { PeerCounts } from './counts.js'
 import type { Outbox } from './outbox.js'
 
 /**
- * After this silence a frame overtakes the scheduler's other work. A heartbeat has already waited behind the time
- * slices of snapshots, reducers and pages, and a second wait behind them can cause an election. It is half of the
- * default `heartbeatMs`, so that a heartbeat which comes a little early overtakes too.
+ * After this silence, frames overtake the scheduler's other work for the same time. A heartbeat has already waited
+ * behind the time slices of snapshots, reducers and pages, and a second wait behind them can cause an election. In a
+ * busy event loop, each answer of a turn would wait for the application's next stall. It is half of the default
+ * `heartbeatMs`, so that a heartbeat which comes a little early overtakes too.
  */
 const quietMs = 25
 
@@ -19,6 +20,7 @@ const quietMs = 25
 export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, scheduler: SchedulerLike): Subscription => {
   const sending = new Subscription()
   let filledAt = scheduler.now()
+  let silenceEndedAt = -Infinity
   const flush = (): void => {
     while (!sending.closed && !socket.writableNeedDrain) {
       const batch = outbox.take()
@@ -31,10 +33,10 @@ export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, sch
   // A flush that is due after the end sends nothing, so it needs no cancelling.
   const flushSoon = (): void => {
     const now = scheduler.now()
-    const wasQuiet = now - filledAt >= quietMs
+    if (now - filledAt >= quietMs) silenceEndedAt = now
     filledAt = now
     scheduler.schedule(flush)
-    if (!wasQuiet) return
+    if (now - silenceEndedAt >= quietMs) return
     endTimeSlice(scheduler)
     void Promise.resolve().then(flush)
   }
