@@ -112,6 +112,7 @@ describe('a page', () => {
     await page.goOffline()
     await page.goOnline()
     expect(board.all.map(shown)).toEqual(['Loading', 'Live abc… |', 'Stored abc… |', 'Live abc… |'])
+    expect(page.wire.heard.length).toBeLessThan(500)
     const [, kept, resent] = /^{"_tag":"Welcome".*?}{"_tag":"Snapshot".*?"kept":(.*?),"parts":1}(.*)$/.exec(page.wire.heard)!
     expect([JSON.parse(kept!), resent]).toEqual([['work', '/["board",{"team":"acme"}]', '/["issue","e"]'], '{}'])
     await page.goOffline()
