@@ -5,17 +5,22 @@ import type { PeerCounts } from './counts.js'
 import type { Outbox } from './outbox.js'
 
 /**
- * After this silence, frames overtake the scheduler's other work for the same time. A heartbeat has already waited
- * behind the time slices of snapshots, reducers and pages, and a second wait behind them can cause an election. In a
- * busy event loop, each answer of a turn would wait for the application's next stall. It is half of the default
- * `heartbeatMs`, so that a heartbeat which comes a little early overtakes too.
+ * After this silence a frame overtakes the scheduler's other work. A heartbeat has already waited behind the time
+ * slices of snapshots, reducers and pages, and a second wait behind them can cause an election. It is well below the
+ * default `heartbeatMs`, so that a heartbeat which comes a little early overtakes too.
  */
 const quietMs = 25
 
 /**
- * Sends the frames in `outbox` as fast as `socket` takes them, until it is unsubscribed from. The frames of one turn of
- * the scheduler leave in one write. While the socket is busy with a write, messages gather in the outbox, which has a
- * bound.
+ * For this long after a silence, frames do not wait for the end of the event loop's turn. A busy replica is silent
+ * before each turn, and its answers would wait behind the application's next stall.
+ */
+const promptMs = 25
+
+/**
+ * Sends the frames in `outbox` as fast as `socket` takes them, until it is unsubscribed from. Under a steady load, the
+ * frames of one turn of the scheduler leave in one write. While the socket is busy with a write, messages gather in the
+ * outbox, which has a bound.
  */
 export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, scheduler: SchedulerLike): Subscription => {
   const sending = new Subscription()
@@ -33,12 +38,13 @@ export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, sch
   // A flush that is due after the end sends nothing, so it needs no cancelling.
   const flushSoon = (): void => {
     const now = scheduler.now()
-    if (now - filledAt >= quietMs) silenceEndedAt = now
+    if (now - filledAt >= quietMs) {
+      silenceEndedAt = now
+      endTimeSlice(scheduler)
+    }
     filledAt = now
     scheduler.schedule(flush)
-    if (now - silenceEndedAt >= quietMs) return
-    endTimeSlice(scheduler)
-    void Promise.resolve().then(flush)
+    if (now - silenceEndedAt < promptMs) void Promise.resolve().then(flush)
   }
   sending.add(outbox.filled$.subscribe(flushSoon))
   socket.on('drain', flush)

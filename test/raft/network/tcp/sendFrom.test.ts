@@ -12,7 +12,8 @@ const sender = () => {
   const outbox = new Outbox({ maxQueueMessages: 10, maxQueueBytes: 1_000, maxFrameBytes: 1_000 })
   const socket = Object.assign(new Socket(), { write: () => happened.push('write') > 0 })
   sendFrom(outbox, socket, { framesOut: 0, bytesOut: 0 } as PeerCounts, loop.clock)
-  const offer = () => outbox.offer({ _tag: 'ReadIndex', from: nodeId('n1'), to: nodeId('n2'), seq: messageSeq(1), term: term(1) })
+  const offer = (group = 0) =>
+    outbox.offer({ _tag: 'ReadIndex', from: nodeId('n1'), to: nodeId('n2'), seq: messageSeq(1), term: term(1) }, group)
 
   /** Sends a frame from a callback of its own, as for a timer or for input. Says whether it left before the next callback. */
   const leavesAtOnce = async (afterMs: number) => {
@@ -57,4 +58,12 @@ it('under a steady load, frames wait for the end of the turn, so that they gathe
   const left = []
   for (const afterMs of [100, 10, 10, 10, 10, 10, 10, 10]) left.push(await leavesAtOnce(afterMs))
   expect(left).toEqual([true, true, true, false, false, false, false, false])
+})
+
+it('after a silence, the heartbeats of many groups leave in two writes', async () => {
+  const { clock, pass, turn, happened, offer } = sender()
+  pass(100)
+  for (let group = 0; group < 10; group++) clock.schedule(() => offer(group))
+  for (let turns = 0; turns < 20; turns++) await Promise.resolve().then(turn)
+  expect(happened).toEqual(['write', 'write'])
 })
