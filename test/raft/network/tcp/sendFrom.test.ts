@@ -15,7 +15,7 @@ const sender = () => {
   const offer = (group = 0) =>
     outbox.offer({ _tag: 'ReadIndex', from: nodeId('n1'), to: nodeId('n2'), seq: messageSeq(1), term: term(1) }, group)
 
-  /** Sends a frame from a callback of its own, as for a timer or for input. Says whether it left before the next callback. */
+  /** Sends a frame as a timer or a socket would. Says whether it has left before the next callback. */
   const leavesAtOnce = async (afterMs: number) => {
     loop.pass(afterMs)
     offer()
