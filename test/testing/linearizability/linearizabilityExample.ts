@@ -1,7 +1,7 @@
 import { checkLinearizability, keyValueModel } from 'rxraft/testing'
 
 const put = (value: string) => ({ _tag: 'Put', value }) as const
-const verdict = checkLinearizability(
+const result = checkLinearizability(
   [
     { client: 'a', key: 'x', call: 10, return: 20, input: put('1'), output: null },
     { client: 'b', key: 'x', call: 30, return: 40, input: put('2'), output: null },
@@ -10,4 +10,4 @@ const verdict = checkLinearizability(
   ],
   keyValueModel,
 )
-export const text = verdict._tag === 'Illegal' ? verdict.text : verdict._tag
+export const text = result._tag === 'Illegal' ? result.text : result._tag
