@@ -27,13 +27,17 @@ export class Target {
       return isDrawn ? this.withoutDrawn(answer as { readonly id?: bigint }) : answer
     }
     const watches = (this.watches ??= new Watches(this.client))
-    if (operation._tag === 'Watch') watches.send(operation.request)
-    const received = await watches.catchUp(operation._tag === 'Watch' && operation.isAhead ? null : revision)
+    // Earlier events come first. A cancellation may drop them, and a watch that is ahead stops reports of progress.
+    await watches.catchUp(revision)
+    if (operation._tag === 'Watch') {
+      watches.send(operation.request)
+      await watches.catchUp(operation.isAhead ? null : revision)
+    }
     if (operation._tag === 'EndWatches') {
       watches.end()
       this.watches = null
     }
-    return received
+    return watches.take()
   }
 
   close(): void {

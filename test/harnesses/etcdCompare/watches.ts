@@ -41,7 +41,7 @@ export class Watches {
   }
 
   /** Waits until the watches have sent all events up to a revision; null waits only for the answers to requests. */
-  async catchUp(revision: number | null): Promise<Readonly<Record<string, unknown>>> {
+  async catchUp(revision: number | null): Promise<void> {
     let dropped: number
     do {
       dropped = this.dropped
@@ -51,6 +51,10 @@ export class Watches {
       if (revision !== null) await this.progressTo(revision)
       this.send({ _tag: 'Cancel', value: { watchId } })
     } while (dropped !== this.dropped)
+  }
+
+  /** Returns what each watch has sent since the last call. */
+  take(): Readonly<Record<string, unknown>> {
     const { received } = this
     this.received = {}
     return received
