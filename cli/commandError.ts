@@ -1,4 +1,3 @@
-import { types } from 'node:util'
 import { type Observable, throwError } from 'rxjs'
 import { WatchError } from '../streams/kv.js'
 import { type Details, type Failure, refused } from './outcome.js'
@@ -31,7 +30,7 @@ export const expected = (error: unknown): CommandError => {
   }
   // The library refuses an option that cannot work.
   if (error instanceof Error && error.name === 'InvalidOption') return { _tag: error.name, message: error.message }
-  if (types.isNativeError(error) && 'syscall' in error && 'path' in error)
+  if (Error.isError(error) && 'syscall' in error && 'path' in error)
     return { _tag: 'UnusablePath', message: `A path cannot be used (${error.message}): check its name, its kind and its permissions.` }
   throw error
 }

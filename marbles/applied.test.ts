@@ -127,10 +127,10 @@ describe('applied', () => {
     )
   })
 
-  it('whatever groups commands and answers come in, each command is handed over and answered once, in order', () => {
+  it('whatever groups commands and answers come in, each command is handed over and answered once, in order', async () => {
     const runs = fc.array(fc.integer({ min: 1, max: 4 }), { maxLength: 12, size: 'max' })
     const groups = fc.integer({ min: 1, max: 5 })
-    fc.assert(
+    await fc.assert(
       fc.property(runs, groups, fc.integer({ min: 1, max: 7 }), fc.boolean(), (lengths, group, maxAppliesPerTurn, later) => {
         const scheduler = new VirtualScheduler()
         const effect$ = new Subject<Effect>()

@@ -53,10 +53,10 @@ describe('groupCommit', () => {
     expect(written).toBe(100_000)
   })
 
-  it('a slow disk slows, and never reorders', () => {
+  it('a slow disk slows, and never reorders', async () => {
     const script = fc.array(fc.record({ waitMs: fc.nat(3), writes: fc.boolean(), sends: fc.nat(2) }), { maxLength: 40, size: 'max' })
     const disk = fc.array(fc.nat(6), { minLength: 1, maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(script, disk, (moments, durations) => {
         const scheduler = new VirtualScheduler()
         const effect$ = new Subject<Persist | Send>()

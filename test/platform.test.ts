@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { option } from 'fp-ts'
 
 const loadWith = async (globals: object) => {
@@ -28,7 +28,7 @@ describe.each([
 ])('UTF-8 is the standard one %s TextEncoder and TextDecoder', (_, globals) => {
   it('when encoding', async () => {
     const { encodeUtf8, encodeUtf8Into } = await loadWith(globals)
-    for (const text of fc.sample(texts, 300)) {
+    for (const text of await fc.sample(texts, { numRuns: 300 })) {
       const expected = [...new TextEncoder().encode(text)]
       const target = new Uint8Array(3 * text.length)
       expect([...encodeUtf8(text)]).toEqual(expected)
@@ -38,7 +38,7 @@ describe.each([
 
   it('when decoding', async () => {
     const { decodeUtf8, decodeUtf8Strictly } = await loadWith(globals)
-    for (const bytes of fc.sample(byteArrays, 500)) {
+    for (const bytes of await fc.sample(byteArrays, { numRuns: 500 })) {
       const decode = (fatal: boolean) => new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes)
       expect(decodeUtf8(bytes)).toBe(decode(false))
       expect(option.tryCatch(() => decodeUtf8Strictly(bytes))).toEqual(option.tryCatch(() => decode(true)))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /*
  * Runs before each test file. Properties have the same examples each time, so a change cannot fail by bad luck.

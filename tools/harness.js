@@ -45,7 +45,6 @@ const harnesses = {
     does: 'runs a replica with the advised heap through refills, bursts and imports',
   },
   minio: { file: 'test/harnesses/minio.ts', needsBuild, does: 'runs an archive against MinIO, also with Object Lock' },
-  'mutation-score': { file: 'test/harnesses/mutationScore/main.ts', does: 'counts the small changes of the source that tests detect' },
   mutations: { file: 'test/harnesses/mutations/main.ts', does: 'puts known mistakes back, and reports which check sees each' },
   'old-archive': { file: 'test/harnesses/oldArchive/main.ts', needsBuild, does: 'lets three replicas expire a day of a large archive' },
   'own-sinks': {

@@ -1,11 +1,11 @@
 import { openStore } from 'rxraft/node'
-import { openTable, project } from './projection.js'
-import { todos } from './todos.js'
+import { openTable, project } from './projection.ts'
+import { todos } from './todos.ts'
 
 // Writes todos and removes some, and projects them into SQLite. Kill it at any time, and start it again.
 const { DATA = './data/projection', ROUNDS = '20', TABLE = `${DATA}/todos.sqlite` } = process.env
 const store = await openStore({ id: 'n1', peers: 'local', data: `${DATA}/n1`, slices: { todos }, snapshots: { everyEntries: 10 } })
-const db = openTable(TABLE)
+using db = openTable(TABLE)
 const projected = project(store, db)
 
 for (let round = 1; round <= Number(ROUNDS); round++) {
@@ -17,7 +17,6 @@ const state = await store.read()
 store.close()
 await projected
 
-const rows = db.all('SELECT id, text FROM todos') as { id: string; text: string }[]
+const rows = db.prepare('SELECT id, text FROM todos').all() as { id: string; text: string }[]
 const isEqual = rows.length === Object.keys(state.todos).length && rows.every(({ id, text }) => state.todos[id] === text)
 console.log(`The table has ${rows.length} rows, and ${isEqual ? 'equals' : 'differs from'} the state.`)
-db.close()

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom } from 'rxjs'
 import { createRaft, json, leaderAmong, memoryNetwork, memoryStorage } from 'rxraft'
-import { type Answer, type Sql, sqlite } from './sqlite.js'
+import { type Answer, type Sql, sqlite } from './sqlite.ts'
 
 // Three servers in this process. With `diskStorage` and `tcpNetwork` they are three machines.
 const directory = mkdtempSync(join(tmpdir(), 'rxraft-sqlite-'))

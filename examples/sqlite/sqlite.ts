@@ -1,7 +1,7 @@
 import { createReadStream, createWriteStream, renameSync, rmSync } from 'node:fs'
+import { DatabaseSync, type SQLInputValue, type SQLOutputValue } from 'node:sqlite'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import sqlite3, { type Database, type JSValue, type QueryResult, type SQLiteValue } from 'node-sqlite3-wasm'
 import { Observable, of } from 'rxjs'
 import type { AppliedCommand, ApplyMsg, DurableStateMachine, OpenStateMachine } from 'rxraft'
 
@@ -13,14 +13,14 @@ import type { AppliedCommand, ApplyMsg, DurableStateMachine, OpenStateMachine } 
 /** A statement, with a value for each `?` in it. */
 export interface Sql {
   readonly sql: string
-  readonly values?: JSValue[]
+  readonly values?: ReadonlyArray<string | number | boolean | null>
 }
 
-/** What SQLite says if this machine fails. Any other error is the same on every server. */
-const faults = 'disk I/O error|out of memory|unable to open database file|database disk image is malformed|database is locked'
+/** SQLite's codes for a failure of this machine. Any other error is the same on every server. */
+const faults = { PERM: 3, BUSY: 5, NOMEM: 7, READONLY: 8, IOERR: 10, CORRUPT: 11, FULL: 13, CANTOPEN: 14, NOTADB: 26 }
 
-/** True for an error that the other servers do not get. */
-const isFault = (error: unknown): boolean => error instanceof Error && new RegExp(`^(${faults})$`).test(error.message)
+/** True for an error that the other servers do not get. The lowest byte of `errcode` has the kind of the error. */
+const isFault = (error: unknown): boolean => Object.values(faults).includes(((error as { errcode?: number }).errcode ?? 0) & 0xff)
 
 const commentsAndQuotes = /--.*|\/\*[^]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]/g
 
@@ -33,8 +33,8 @@ export const checkStatement = ({ sql }: Sql): void => {
     throw new Error('Send one statement at a time.')
   if (/\b(pragma_(database_list|page_count|freelist_count|data_version)|dbstat|rootpage)\b/i.test(sql))
     throw new Error('The file is another one on each server: do not ask for its name or its pages.')
-  if (/\bRAISE\b/i.test(words) && new RegExp(`'(${faults})'`).test(sql))
-    throw new Error('SQLite has this message for itself: choose another.')
+  // After the highest id, SQLite would report a full disk, and every server would stop.
+  if (/\bAUTOINCREMENT\b/i.test(words)) throw new Error('Leave out AUTOINCREMENT: an INTEGER PRIMARY KEY counts by itself.')
 }
 
 const ofThisServer = ['random', 'randomblob', 'last_insert_rowid', 'changes', 'total_changes', 'sqlite_version', 'sqlite_source_id']
@@ -42,31 +42,37 @@ const ofTheClock = ['current_date', 'current_time', 'current_timestamp']
 /** Each needs so many arguments. With fewer it reads the clock. */
 const ofDates = { date: 1, time: 1, datetime: 1, julianday: 1, unixepoch: 1, strftime: 2, timediff: 2 }
 
+/** Node binds each number as a REAL, so a column of text would get "1.0" for 1. */
+const bound = (value: unknown): SQLInputValue => {
+  if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as number)
+  if (typeof value === 'string' || typeof value === 'number' || value === null) return value
+  throw new Error('A value must be a string, a number, a boolean or null.')
+}
+
 /** It still has the functions that the others lose. */
-const calculator = new sqlite3.Database()
+const calculator = new DatabaseSync(':memory:', { readBigInts: true })
 
 /** Makes the functions fail that give each server another result, also in a trigger or a default. */
-const refuseOtherResults = (db: Database): void => {
+const refuseOtherResults = (db: DatabaseSync): void => {
   const refuse = (name: string): never => {
     throw new Error(`${name}() is not the same on every server: send its result as a value, or use RETURNING.`)
   }
-  const replace = (name: string, by: (...values: SQLiteValue[]) => JSValue): void =>
-    void db.function(name, Object.defineProperty(by, 'length', { value: -1 }), { deterministic: true }) // -1: any number of arguments
+  const replace = (name: string, by: (...values: SQLOutputValue[]) => SQLInputValue): void =>
+    db.function(name, { varargs: true, deterministic: true, useBigIntArguments: true }, by)
   for (const name of [...ofThisServer, ...ofTheClock]) replace(name, () => refuse(name))
   for (const [name, needed] of Object.entries(ofDates))
     replace(name, (...values) => {
       if (values.length < needed || values.some((value) => /^(now|localtime|utc)$/i.test(String(value)))) refuse(name)
       if (/^subsec/i.test(String(values[needed - 1]))) refuse(name)
-      return calculator.get(`SELECT ${name}(${values.map(() => '?').join()}) AS result`, values)!['result'] as SQLiteValue
+      return calculator.prepare(`SELECT ${name}(${values.map(() => '?').join()}) AS result`).get(...values)!['result']!
     })
 }
 
-export type Answer = { readonly rows: ReadonlyArray<QueryResult> } | { readonly error: string }
+export type Answer = { readonly rows: ReadonlyArray<Record<string, SQLOutputValue>> } | { readonly error: string }
 
-const openFile = (file: string): Database => {
-  rmSync(`${file}.lock`, { recursive: true, force: true }) // A killed process leaves it. The lock of rxraft's directory still holds.
-  const db = new sqlite3.Database(file)
-  // This build of SQLite repairs its file after a crash only in these modes. It syncs at a checkpoint.
+const openFile = (file: string): DatabaseSync => {
+  const db = new DatabaseSync(file)
+  // No other program may use the file. In these modes SQLite syncs only at a checkpoint.
   db.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL')
   db.exec('CREATE TABLE IF NOT EXISTS applied (id INTEGER PRIMARY KEY CHECK (id = 1), "index" INTEGER, term INTEGER)')
   refuseOtherResults(db)
@@ -74,30 +80,32 @@ const openFile = (file: string): Database => {
 }
 
 /** What statements must leave as it is: our own table, and the temporary ones, which a restart would lose. */
-const reserved = (db: Database): string =>
-  JSON.stringify(db.all("SELECT sql FROM sqlite_schema WHERE tbl_name LIKE 'applied' UNION ALL SELECT sql FROM temp.sqlite_schema"))
+const reserved = (db: DatabaseSync): string =>
+  JSON.stringify(
+    db.prepare("SELECT sql FROM sqlite_schema WHERE tbl_name LIKE 'applied' UNION ALL SELECT sql FROM temp.sqlite_schema").all(),
+  )
 
-const markApplied = (db: Database, { index, term }: AppliedCommand): void =>
-  void db.run('INSERT INTO applied VALUES (1, ?1, ?2) ON CONFLICT DO UPDATE SET "index" = ?1, term = ?2', [index, term])
+const markApplied = (db: DatabaseSync, { index, term }: AppliedCommand): void =>
+  void db.prepare('REPLACE INTO applied VALUES (1, ?, ?)').run(index, term)
 
 /**
  * Runs a command as one transaction, with its index in the log. A statement that fails changes nothing, on every server
  * alike. A fault of this machine is thrown and stops this server, which would otherwise skip what the others apply.
  */
-const execute = (db: Database, applied: ApplyMsg<Sql>): Answer => {
+const execute = (db: DatabaseSync, applied: ApplyMsg<Sql>): Answer => {
   const { command } = applied
   try {
     checkStatement(command)
     const before = reserved(db)
     db.exec('BEGIN')
-    const rows = db.all(command.sql, command.values)
+    const rows = db.prepare(command.sql).all(...(command.values ?? []).map(bound))
     if (reserved(db) !== before) throw new Error('Leave the table "applied" as it is, and create nothing temporary.')
     markApplied(db, applied)
     db.exec('COMMIT')
-    return { rows }
+    return { rows: rows.map((row) => ({ ...row })) } // Node's rows have no prototype.
   } catch (error) {
     if (isFault(error)) throw error
-    if (db.inTransaction) db.exec('ROLLBACK')
+    if (db.isTransaction) db.exec('ROLLBACK')
     markApplied(db, applied)
     return { error: String(error) }
   }
@@ -109,13 +117,13 @@ export const sqlite = (file: string): DurableStateMachine<Sql, Answer> => ({
     new Observable<OpenStateMachine<Sql, Answer>>((subscriber) => {
       let db = openFile(file)
       subscriber.next({
-        applied: () => db.get('SELECT "index", term FROM applied') as AppliedCommand | null,
+        applied: () => (db.prepare('SELECT "index", term FROM applied').get() ?? null) as AppliedCommand | null,
         apply: (commands) => of(commands.map((command) => execute(db, command))),
-        sync: () => of(db.run('PRAGMA wal_checkpoint')),
+        sync: () => of(db.prepare('PRAGMA wal_checkpoint').get()),
         read: async function* () {
           const copy = `${file}.${crypto.randomUUID()}`
           try {
-            db.run('VACUUM INTO ?', [copy])
+            db.prepare('VACUUM INTO ?').run(copy)
             yield* createReadStream(copy) as AsyncIterable<Buffer>
           } finally {
             rmSync(copy, { force: true })

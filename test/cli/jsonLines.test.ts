@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { entryIn, lineOf } from '../../cli/client/jsonLines.js'
 import { key, keyOfBytes } from '../../src/kv/index.js'
 
@@ -12,13 +12,13 @@ describe('an exported line', () => {
     expect(lineOf({ key: key('a'), value: Uint8Array.of(0xff) })).toBe('{"key":"a","base64":"/w=="}')
   })
 
-  it('gives back every byte, also those that look like a byte order mark', () => {
+  it('gives back every byte, also those that look like a byte order mark', async () => {
     const anyValue = fc.oneof(
       fc.uint8Array(),
       fc.string({ unit: 'binary' }).map(encode),
       fc.constant(Uint8Array.of(0xef, 0xbb, 0xbf, 0x61)),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', minLength: 1 }), anyValue, (name, value) => {
         const entry = read(lineOf({ key: keyOfBytes(encode(name)), value })!)
         expect([entry.key, [...(typeof entry.value === 'string' ? encode(entry.value) : entry.value)]]).toEqual([name, [...value]])

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Line, linesOf } from '../../cli/client/lineReader.js'
 import { type Progress, progressLine, progressText } from '../../cli/client/progress.js'
 import { inLine } from '../../cli/client/values.js'
@@ -35,7 +35,7 @@ describe('the lines of a file', () => {
   it('do not depend on the borders of the chunks', async () => {
     const text = fc.array(fc.constantFrom('a', 'ü', '🌱', '\n', '\r\n', '\r', ' ')).map((parts) => parts.join(''))
     await fc.assert(
-      fc.asyncProperty(text, fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1 }), async (text, sizes) => {
+      fc.property(text, fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1 }), async (text, sizes) => {
         const slow = text.split(/\r\n?|\n/)
         const expected = slow.map((text, i) => ({ number: i + 1, text })).filter(({ text }) => text !== '')
         expect((await read(text, sizes)).map(({ number, text }) => ({ number, text }))).toEqual(expected)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { entryIn } from '../../cli/client/jsonLines.js'
 import { permissionText } from '../../cli/client/users.js'
 import { keyLine } from '../../cli/client/values.js'
@@ -21,8 +21,8 @@ describe('keys and names in a terminal', () => {
     expect(columns([[name]])).toBe(`${shown}\n`)
   })
 
-  it('keep their meaning in JSON', () => {
-    fc.assert(
+  it('keep their meaning in JSON', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (more) => {
         const line = printableLines(JSON.stringify(`${name}\x7f${more}`))
         expect([JSON.parse(line), /\p{Cc}/u.test(line)]).toEqual([`${name}\x7f${more}`, false])

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { spawn } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -77,7 +77,15 @@ it(
       expect(before.filter((name) => !found.has(name))).toEqual([])
     }
 
-    for (const move of ['start', 'SIGSTOP', 'start', ...fc.sample(moves, 1)[0]!, 'SIGKILL', 'start', 'SIGTERM'] as const) {
+    for (const move of [
+      'start',
+      'SIGSTOP',
+      'start',
+      ...(await fc.sample(moves, { numRuns: 1 }))[0]!,
+      'SIGKILL',
+      'start',
+      'SIGTERM',
+    ] as const) {
       if (move === 'start') await start()
       else holder?.signal(move)
       if (move === 'SIGTERM') holder?.signal('SIGCONT')

@@ -1,5 +1,5 @@
 import { Argument } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { say } from '../../bench/report.js'
 import { count, tool } from '../../bench/tool.js'
 import { directoryAfter, flipEveryBit, writesOf } from '../raft/storage/disk/everyBit.js'
@@ -38,7 +38,7 @@ const program = tool('disk-faults', 'Kills a server at every call to its disk, a
 const { writes, times, logBytes, seed, json } = program.opts<Asked>()
 const asked = program.processedArgs[0] as typeof parts
 
-const [script] = fc.sample(aScript(writes, writes), { numRuns: 1, seed })
+const [script] = await fc.sample(aScript(writes, writes), { numRuns: 1, seed })
 const results: Record<string, unknown> = {}
 let lost = false
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isDeepStrictEqual } from 'node:util'
 import {
   anonymous,
@@ -40,10 +40,10 @@ const quiet = (store: Store): Store =>
   ).store
 
 describe('while the disk of a server is nearly full', () => {
-  it('the store takes exactly the commands that put nothing, and answers them as ever', () => {
+  it('the store takes exactly the commands that put nothing, and answers them as ever', async () => {
     const seen = { refused: 0, taken: 0 }
     const someCommands = fc.array(fc.oneof({ weight: 8, arbitrary: aKeyCommand }, aSetAlarm), { maxLength: 40 })
-    fc.assert(
+    await fc.assert(
       fc.property(someCommands, (commands) => {
         let { store } = runAll(emptyStore(), [put('a'), put('b'), alarm('n1', true)])
         for (const command of commands) {

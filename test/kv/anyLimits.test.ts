@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyAll } from '../../src/kv/apply.js'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import type { Caller } from '../../src/service/caller.js'
@@ -32,8 +32,8 @@ const aCaller = fc.oneof(
   name.map((k): Caller => ({ _tag: 'Once', idempotencyKey: k })),
 )
 
-it('no limits in the log make a later command throw, or its snapshot unreadable', () => {
-  fc.assert(
+it('no limits in the log make a later command throw, or its snapshot unreadable', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.record({ caller: aCaller, command: aCommand }), { maxLength: 30, size: 'max' }), (requests) => {
       const all = [{ caller: anonymous, command: { _tag: 'Register' } } as const, ...requests]
       const entries = all.map((request, i) => ({ index: i + 1, command: encodeRequest(request) }))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   Auth,
   AuthChange,
@@ -125,7 +125,7 @@ const named = <A>(value: fc.Arbitrary<A>): fc.Arbitrary<ReadonlyMap<Key, A>> =>
       new Map(
         Object.keys(all)
           .sort()
-          .map((name) => [key(name), all[name]!]),
+          .map((name) => [key(name), all[key(name)]!]),
       ),
   )
 const someAuth: fc.Arbitrary<Auth> = fc.record({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { serial, sessionId } from '../../src/service/ids.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../streams/kv/batchCodec.js'
@@ -25,8 +25,8 @@ const reply: fc.Arbitrary<KvReply> = fc.oneof(
 )
 
 describe('a batch', () => {
-  it('arrives as it was sent', () => {
-    fc.assert(fc.property(requests, (sent) => expect(decodeRequests(encodeRequests(sent), 20)).toEqual(either.right(sent))))
+  it('arrives as it was sent', async () => {
+    await fc.assert(fc.property(requests, (sent) => expect(decodeRequests(encodeRequests(sent), 20)).toEqual(either.right(sent))))
   })
 
   it('beyond the bound is refused before its requests are read', () => {
@@ -35,8 +35,8 @@ describe('a batch', () => {
     expect(decodeRequests(three, 2)).toMatchObject({ left: { reason: 'a batch has at most 2 requests, not 3' } })
   })
 
-  it('from any bytes is read or refused, and never throws', () => {
-    fc.assert(
+  it('from any bytes is read or refused, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeRequests(bytes, 1_000)
       }),
@@ -45,20 +45,20 @@ describe('a batch', () => {
 })
 
 describe('the replies to a batch', () => {
-  it('arrive as they were sent', () => {
-    fc.assert(fc.property(fc.array(reply), (sent) => expect(decodeReplies(encodeReplies(sent))).toEqual(either.right(sent))))
+  it('arrive as they were sent', async () => {
+    await fc.assert(fc.property(fc.array(reply), (sent) => expect(decodeReplies(encodeReplies(sent))).toEqual(either.right(sent))))
   })
 
-  it('from any bytes are read or refused, and never throw', () => {
-    fc.assert(
+  it('from any bytes are read or refused, and never throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeReplies(bytes)
       }),
     )
   })
 
-  it('explain a refusal in a sentence', () => {
-    fc.assert(
+  it('explain a refusal in a sentence', async () => {
+    await fc.assert(
       fc.property(
         reply.filter((r) => isFailure(r) || r._tag !== 'Written'),
         (r) => expect(replyMessage(r as never)).toMatch(/^[A-Z].*\.$/),
@@ -75,8 +75,8 @@ describe('server-sent events', () => {
     { event: 'error', data: 'one\ntwo', id: null },
   ]
 
-  it('are read from pieces of any size', () => {
-    fc.assert(
+  it('are read from pieces of any size', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(stream.length)), (cuts) => {
         const read = sseReader(1_000)
         const at = [0, ...[...cuts].sort((a, b) => a - b), stream.length]

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync, writeFileSync } from 'node:fs'
 import {
   anonymous,
@@ -46,8 +46,8 @@ describe.each([
   decode: (bytes: Uint8Array) => either.Either<{ reason: string }, unknown>
   some: fc.Arbitrary<unknown>
 }>)('the bytes of a $what', ({ encode, decode, some }) => {
-  it('decode to the same value', () => {
-    fc.assert(
+  it('decode to the same value', async () => {
+    await fc.assert(
       fc.property(some, (a) => {
         expect(decode(encode(a))).toEqual(either.right(a))
       }),
@@ -55,10 +55,10 @@ describe.each([
     )
   })
 
-  it('decode to a value with exactly this encoding, or are refused with a reason', () => {
+  it('decode to a value with exactly this encoding, or are refused with a reason', async () => {
     let refused = 0
     const anyBytes = fc.oneof(fc.uint8Array({ maxLength: 60 }), mutated(some.map(encode)))
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         const decoded = decode(bytes)
         if (either.isLeft(decoded)) refused++
@@ -72,8 +72,8 @@ describe.each([
     expect(refused).toBeGreaterThan(100)
   })
 
-  it('are refused if they end too early', () => {
-    fc.assert(
+  it('are refused if they end too early', async () => {
+    await fc.assert(
       fc.property(some.map(encode), fc.nat(), (bytes, n) => {
         expect(decode(bytes.subarray(0, n % bytes.length))).toMatchObject({ _tag: 'Left', left: { _tag: 'BadBytes' } })
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
@@ -47,11 +47,11 @@ const after = (requests: ReadonlyArray<KvRequest>, from: Store = emptyStore()): 
 const anId = fc.constantFrom(h1, h2, h3)
 
 describe('the history of a store', () => {
-  it('is the first that was begun, until one begins anew; a request that names another is refused and does nothing', () => {
+  it('is the first that was begun, until one begins anew; a request that names another is refused and does nothing', async () => {
     const aBegin = fc.record({ _tag: fc.constant('BeginHistory' as const), id: anId, anew: fc.boolean() })
     const aRequest = fc.record({ caller: fc.constant(anonymous), command: aBegin }).map((request): KvRequest => request)
     const aNamingPut = anId.map((history): KvRequest => ({ history, caller: anonymous, command: put('a') }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(aRequest, aNamingPut), { maxLength: 20 }), (requests) => {
         // The slow twin: the id alone, and a count of the puts that its history took.
         let id: HistoryId | null = null
@@ -113,8 +113,8 @@ describe('a store that ends its history', () => {
     })),
   ])
 
-  it('keeps its keys, and forgets everything else that a client could rely on', () => {
-    fc.assert(
+  it('keeps its keys, and forgets everything else that a client could rely on', async () => {
+    await fc.assert(
       fc.property(aLog, (log) => {
         const { store } = after(log)
         const ended = endHistory(store)
@@ -134,8 +134,8 @@ describe('a store that ends its history', () => {
     )
   })
 
-  it('is the same bytes on every server, and continues in the same way', () => {
-    fc.assert(
+  it('is the same bytes on every server, and continues in the same way', async () => {
+    await fc.assert(
       fc.property(aLog, fc.array(aKeyCommand, { maxLength: 10 }), (log, commands) => {
         const { store } = after(log)
         const bytes = encodeSnapshot(endHistory(store))
@@ -171,8 +171,8 @@ describe('a store that ends its history', () => {
     expect(tags(endHistory(copy))).toEqual(['Registered', 'Written', 'UnknownSession', 'Conflict'])
   })
 
-  it('is what a command makes that begins a history anew; the second time it does nothing', () => {
-    fc.assert(
+  it('is what a command makes that begins a history anew; the second time it does nothing', async () => {
+    await fc.assert(
       fc.property(aLog, (log) => {
         const { store } = after(log)
         const index = store.appliedIndex + 1
@@ -193,9 +193,9 @@ describe('a history that begins at a time', () => {
   const restored = (from: Store, wallMs: number): Store => endHistory(from, undefined, wallMs)
   const ways = Object.entries({ recovered, restored })
 
-  it.each(ways)('has higher revisions than every earlier one, if it is %s', (_, begun) => {
+  it.each(ways)('has higher revisions than every earlier one, if it is %s', async (_, begun) => {
     const aStep = fc.record({ seconds: fc.integer({ min: 1, max: 100_000 }), source: fc.nat(), way: fc.constantFrom(begun, restored) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 8 }), (steps) => {
         const stores = [copy]
         let wallMs = monday

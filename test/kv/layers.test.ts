@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
@@ -76,8 +76,8 @@ const view = (store: Store, queries: ReadonlyArray<Pick<Range, 'range' | 'limit'
 })
 
 describe('a store whose keys lie in layers over a base', () => {
-  it('answers, changes and remembers like one that is in memory', () => {
-    fc.assert(
+  it('answers, changes and remembers like one that is in memory', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 60 }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
         const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
         const limits = { maxHistoryRevisions: 16, maxHistoryBytes: 6_000 }
@@ -140,30 +140,33 @@ describe('a store that is packed', () => {
   const recordsOf = (store: Store) => (store.history.base as PackedStore).records
   const heldBytes = (store: Store) => [...recordsOf(store).blocks.values()].reduce((sum, block) => sum + block.heldBytes, 0)
 
-  it.each([Infinity, 0])('answers, changes and remembers like one that has it as objects, with sweeps from %d bytes', (sweepsFromBytes) => {
-    const aPackingStep = fc.record({
-      request: aRequest,
-      packs: fc.constantFrom(false, false, true),
-      restarts: fc.constantFrom(false, false, false, true),
-    })
-    fc.assert(
-      fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
-        const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
-        let whole = emptyStore({ maxHistoryRevisions: 16, maxHistoryBytes: 6_000 })
-        let packed = emptyStore(whole.limits)
-        steps.forEach(({ request, packs, restarts }, i) => {
-          const [ours, theirs] = [packed, whole].map((store) => apply(store, i + 1, encodeRequest(request)))
-          expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
-          whole = theirs!.store
-          packed = packs ? atOnce(packing(ours!.store)) : ours!.store
-          if (restarts) packed = right(decodeSnapshot(Buffer.concat([...imagePieces(packed)]), whole.limits))
-          Object.assign(packed.history.base ?? {}, { sweepsFromBytes })
-          expect(view(packed, queries)).toEqual(view(whole, queries))
-        })
-      }),
-      { numRuns: 40 },
-    )
-  })
+  it.each([Infinity, 0])(
+    'answers, changes and remembers like one that has it as objects, with sweeps from %d bytes',
+    async (sweepsFromBytes) => {
+      const aPackingStep = fc.record({
+        request: aRequest,
+        packs: fc.constantFrom(false, false, true),
+        restarts: fc.constantFrom(false, false, false, true),
+      })
+      await fc.assert(
+        fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
+          const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
+          let whole = emptyStore({ maxHistoryRevisions: 16, maxHistoryBytes: 6_000 })
+          let packed = emptyStore(whole.limits)
+          steps.forEach(({ request, packs, restarts }, i) => {
+            const [ours, theirs] = [packed, whole].map((store) => apply(store, i + 1, encodeRequest(request)))
+            expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
+            whole = theirs!.store
+            packed = packs ? atOnce(packing(ours!.store)) : ours!.store
+            if (restarts) packed = right(decodeSnapshot(Buffer.concat([...imagePieces(packed)]), whole.limits))
+            Object.assign(packed.history.base ?? {}, { sweepsFromBytes })
+            expect(view(packed, queries)).toEqual(view(whole, queries))
+          })
+        }),
+        { numRuns: 40 },
+      )
+    },
+  )
 
   it('does so with many changes in a revision, long values and leases, and lets go of what is compacted', () => {
     const lease = leaseId('0000000000000007')

@@ -22,7 +22,7 @@ import {
   type Store,
   unlimited,
 } from '../../src/kv/index.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { aRefusal } from './arbitraries.js'
 import { right } from './right.js'
 
@@ -183,8 +183,8 @@ describe('a future revision', () => {
 })
 
 describe('every refusal', () => {
-  it('names its limit, and no other refusal has its sentence', () => {
-    fc.assert(
+  it('names its limit, and no other refusal has its sentence', async () => {
+    await fc.assert(
       fc.property(aRefusal, aRefusal, (refusal, other) => {
         const sentence = refusalMessage(refusal)
         const numbers = Object.values(refusal).filter((value) => typeof value === 'number')
@@ -194,8 +194,8 @@ describe('every refusal', () => {
     )
   })
 
-  it('is a sentence that says what to do, and no answer', () => {
-    fc.assert(
+  it('is a sentence that says what to do, and no answer', async () => {
+    await fc.assert(
       fc.property(aRefusal, (refusal) => {
         expect(refusalMessage(refusal)).toMatch(/^[A-Z].*: .*\.$/s)
         expect(isAnswer(refusal)).toBe(false)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
@@ -103,10 +103,10 @@ describe('the session table and its slow twin', () => {
     },
   )
 
-  it('give the same answers and remember the same', () => {
+  it('give the same answers and remember the same', async () => {
     const seen = new Set<string>()
     const pool = fc.array(aCommand, { minLength: 4, maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(pool, fc.array(aStep, { maxLength: 40 }), (commands, steps) => {
         let store = emptyStore(bounds)
         let twin = noClientsTwin
@@ -331,9 +331,9 @@ describe('the lab: Get, Put and Append happen exactly once', () => {
 
   // Requests are doubled, delayed and reordered, and answers are lost. A server may crash and come back from its
   // snapshot.
-  it('with doubled entries in any order, and across snapshots', () => {
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.nat({ max: 999 })), fc.integer({ min: 1, max: 3 }), (random, clientCount) => {
+  it('with doubled entries in any order, and across snapshots', async () => {
+    await fc.assert(
+      fc.property(fc.iterator(fc.nat({ max: 999 }), { minLength: Infinity }), fc.integer({ min: 1, max: 3 }), (random, clientCount) => {
         const roll = (sides: number): number => (random.next().value as number) % sides
         let store = emptyStore()
         const enter = (bytes: Uint8Array): KvResult => {

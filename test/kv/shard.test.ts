@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { apply } from '../../src/kv/apply.js'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import type { Caller } from '../../src/service/caller.js'
@@ -111,9 +111,9 @@ it('a snapshot has the shard', () => {
   }
 })
 
-it('each key is in exactly one group, whatever the boundaries', () => {
+it('each key is in exactly one group, whatever the boundaries', async () => {
   const letters = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(letters, { maxLength: 6 }), letters, (prefixes, name) => {
       const stores = new Map([[0, emptyStore()]])
       for (const [i, prefix] of prefixes.sort((a, b) => a.length - b.length).entries()) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 } from 'node:zlib'
 import {
   anonymous,
@@ -90,8 +90,8 @@ const view = (store: Store) => {
 }
 
 describe('a snapshot', () => {
-  it('holds everything that a user can see of a store, with its sessions', () => {
-    fc.assert(
+  it('holds everything that a user can see of a store, with its sessions', async () => {
+    await fc.assert(
       fc.property(aStore, (store) => {
         const restored = right(decodeSnapshot(encodeSnapshot(store), limits))
         expect(view(restored)).toEqual(view(store))
@@ -102,8 +102,8 @@ describe('a snapshot', () => {
     )
   })
 
-  it('can be continued: later commands get the same answers as without it', () => {
-    fc.assert(
+  it('can be continued: later commands get the same answers as without it', async () => {
+    await fc.assert(
       fc.property(aLog, fc.nat(), (log, at) => {
         const cut = at % log.length
         const straight = applyAll(emptyStore(limits), log)
@@ -117,8 +117,8 @@ describe('a snapshot', () => {
     )
   })
 
-  it('has the same bytes for equal stores, whatever their past', () => {
-    fc.assert(
+  it('has the same bytes for equal stores, whatever their past', async () => {
+    await fc.assert(
       fc.property(aLog, (log) => {
         const oneByOne = log.reduce((store, { index, command }) => apply(store, index, command).store, emptyStore(limits))
         expect(encodeSnapshot(oneByOne)).toEqual(encodeSnapshot(applyAll(emptyStore(limits), log).store))
@@ -308,9 +308,9 @@ describe('damaged bytes', () => {
   })
 
   // A wrong checksum finds accidents. A hostile server sends the right one.
-  it('with a right checksum never throw, and their store can be written and read again', () => {
+  it('with a right checksum never throw, and their store can be written and read again', async () => {
     const seen = { left: 0, right: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { minLength: 1, maxLength: 3 }), (damages) => {
         const body = sound.slice(0, -4)
         for (const [at, byte] of damages) body[5 + (at % (body.length - 5))] = byte

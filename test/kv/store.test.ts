@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
@@ -33,8 +33,8 @@ const view = (store: Store) => {
 }
 
 describe('the store and its slow twin', () => {
-  it('answer alike, report the same changes, and show the same states at every revision', () => {
-    fc.assert(
+  it('answer alike, report the same changes, and show the same states at every revision', async () => {
+    await fc.assert(
       fc.property(fc.array(aKeyCommand, { maxLength: 40 }), (commands) => {
         let store = emptyStore()
         let twin = emptyTwin
@@ -55,8 +55,8 @@ describe('the store and its slow twin', () => {
     )
   })
 
-  it('agree on one key and on one range at any revision', () => {
-    fc.assert(
+  it('agree on one key and on one range at any revision', async () => {
+    await fc.assert(
       fc.property(fc.array(aKeyCommand, { maxLength: 30 }), aKey, aRange, fc.nat({ max: 30 }), (commands, k, keys, at) => {
         const { store } = applyAll(
           emptyStore(),
@@ -76,8 +76,8 @@ describe('the store and its slow twin', () => {
 })
 
 describe('a store is a value', () => {
-  it('older stores do not change, whatever is made from them, and can be continued', () => {
-    fc.assert(
+  it('older stores do not change, whatever is made from them, and can be continued', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.record({ command: aKeyCommand, from: fc.nat() }), { maxLength: 40 }), fc.boolean(), (steps, lookAtOnce) => {
         const stores = [emptyStore()]
         const twins = [emptyTwin]
@@ -96,8 +96,8 @@ describe('a store is a value', () => {
     )
   })
 
-  it('a batch has the effect of its commands one by one', () => {
-    fc.assert(
+  it('a batch has the effect of its commands one by one', async () => {
+    await fc.assert(
       fc.property(fc.array(aKeyCommand, { maxLength: 30 }), (commands) => {
         const entries = commands.map((command, i) => ({ index: 2 * i + 1, command: encode(command) }))
         const batch = applyAll(emptyStore(), entries)

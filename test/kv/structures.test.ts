@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 as zlibCrc32 } from 'node:zlib'
 import { crc32 } from '../../src/crc32.js'
 import { append, editsAt, dropBelow, emptyHistory, firstThatFits } from '../../src/kv/history.js'
@@ -13,24 +13,24 @@ import { emptyTree } from '../../src/kv/tree.js'
 import { anyKey } from './arbitraries.js'
 
 describe('a key', () => {
-  it('has its bytes, of any number', () => {
-    fc.assert(
+  it('has its bytes, of any number', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array(), fc.uint8Array({ minLength: 4090, maxLength: 9000 })), (bytes) => {
         expect(bytesOfKey(keyOfBytes(bytes))).toEqual(bytes)
       }),
     )
   })
 
-  it('is ordered as its bytes are', () => {
-    fc.assert(
+  it('is ordered as its bytes are', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 4 }), fc.uint8Array({ maxLength: 4 }), (a, b) => {
         expect(keyOfBytes(a) < keyOfBytes(b)).toBe(Buffer.compare(a, b) < 0)
       }),
     )
   })
 
-  it('is in the range of a prefix exactly if it begins with it', () => {
-    fc.assert(
+  it('is in the range of a prefix exactly if it begins with it', async () => {
+    await fc.assert(
       fc.property(anyKey, fc.oneof(fc.uint8Array({ maxLength: 2 }), fc.array(fc.constant(255), { maxLength: 2 })), (k, bytes) => {
         const prefix = keyOfBytes(Uint8Array.from(bytes))
         expect(contains(withPrefix(prefix), k)).toBe(k.startsWith(prefix))
@@ -60,8 +60,8 @@ describe('a key', () => {
 })
 
 describe('crc32', () => {
-  it('is that of zlib, in one go or in parts', () => {
-    fc.assert(
+  it('is that of zlib, in one go or in parts', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 100 }), (bytes, at) => {
         expect(crc32(bytes)).toBe(zlibCrc32(bytes))
         expect(crc32(bytes.subarray(at), crc32(bytes.subarray(0, at)))).toBe(zlibCrc32(bytes))
@@ -79,8 +79,8 @@ describe.each(makers)('a persistent %s and its slow twin', (_, empty) => {
   const anEdit = fc.record({ key: fc.nat({ max: 60 }), value: fc.option(fc.nat()) })
   const aStep = fc.record({ parent: fc.nat(), edits: fc.array(anEdit, { maxLength: 40 }), look: fc.nat() })
 
-  it('every version keeps its contents, whatever is made from it', () => {
-    fc.assert(
+  it('every version keeps its contents, whatever is made from it', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
         const first = PersistentTree.empty<number, number>(byNumber, empty)
         first.seal()
@@ -147,10 +147,10 @@ describe.each(makers)('a persistent %s and its slow twin', (_, empty) => {
   })
 })
 
-it('a list finds, visits and gives out what a tree does', () => {
+it('a list finds, visits and gives out what a tree does', async () => {
   const key = fc.nat({ max: 12 })
   const range = fc.record({ low: key, length: key, includeHigh: fc.boolean(), stopAt: key })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(key, fc.boolean()), { maxLength: 30 }), range, (edits, { low, length, includeHigh, stopAt }) => {
       const [tree, list] = makers.map(([, empty]) => {
         const map = empty<number, number>(byNumber)
@@ -186,8 +186,8 @@ describe('the history and its slow twin', () => {
     expect(editsAt(history, next)).toEqual(changes(next, 1))
   })
 
-  it('hold the same, through forks and compactions', () => {
-    fc.assert(
+  it('hold the same, through forks and compactions', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 12 }), fc.integer({ min: 1, max: 3000 }), (steps, first) => {
         const histories = [emptyHistory(revision(first))]
         const twins: { first: number; all: ReadonlyArray<KeyChange>[] }[] = [{ first, all: [] }]

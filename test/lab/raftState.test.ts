@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Write } from '../../src/raft/effect.js'
 import { commandEntry, type Entry } from '../../src/raft/state/entry.js'
@@ -25,8 +25,8 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('snapshot' as const), part: fc.double({ min: 0, max: 1, noNaN: true }), keepsSuffix: fc.boolean() }),
 )
 
-it('the bytes give back everything that was written (compared with a list)', () => {
-  fc.assert(
+it('the bytes give back everything that was written (compared with a list)', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
       let saved = new Uint8Array(0)
       let state = new RaftState(ids, saved)

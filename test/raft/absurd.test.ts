@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { logIndex, maxTerm, maxTermLead } from '../../src/raft/ids.js'
 import { Message } from '../../src/raft/messages.js'
 import { message as honestMessage } from './network/arbitraries.js'
@@ -105,20 +105,15 @@ describe('an impossible event changes nothing, and has no effects', () => {
 })
 
 describe('any messages with valid fields', () => {
-  it('are of every kind, and pass the border', () => {
-    const kindsAmong = (messages: fc.Arbitrary<Message>): ReadonlySet<string> =>
-      new Set(
-        fc
-          .sample(messages, { numRuns: 2_000, seed: 1 })
-          .filter((message) => Message.is(message))
-          .map(({ _tag }) => _tag),
-      )
-    expect(kindsAmong(hostileMessage)).toEqual(kindsAmong(honestMessage))
+  it('are of every kind, and pass the border', async () => {
+    const kindsAmong = async (messages: fc.Arbitrary<Message>): Promise<ReadonlySet<string>> =>
+      new Set((await fc.sample(messages, { numRuns: 2_000, seed: 1 })).filter((message) => Message.is(message)).map(({ _tag }) => _tag))
+    expect(await kindsAmong(hostileMessage)).toEqual(await kindsAmong(honestMessage))
   })
 
-  it('keep every invariant at any server, and everything to be stored can be read back', () => {
+  it('keep every invariant at any server, and everything to be stored can be read back', async () => {
     const servers = fc.constantFrom(...serversInEveryRole, leads)
-    fc.assert(
+    await fc.assert(
       fc.property(servers, fc.array(hostileMessage, { maxLength: 12 }), (server, messages) => void meetHostile(server, messages)),
       { numRuns: 1_000 },
     )

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deepStrictEqual } from 'node:assert'
 import type { RaftEvent } from '../../src/raft/event.js'
 import { maxIncludedIndex, maxTerm, maxTermLead } from '../../src/raft/ids.js'

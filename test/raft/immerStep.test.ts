@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isDraft, produce } from 'immer'
 import { frozen, immerStep } from '../../src/raft/immerStep.js'
 import type { RaftEvent } from '../../src/raft/event.js'
@@ -13,9 +13,9 @@ import { thawedIn } from './thawed.js'
 const histories = 2_000
 
 describe('the rules through immer', () => {
-  it(`have the same results as on a copy: ${histories} histories, each event by both`, () => {
+  it(`have the same results as on a copy: ${histories} histories, each event by both`, async () => {
     const { step, counts } = bothSteps()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(1, 3, 3, 5), settings, shortSchedule, (size, given, moves) => {
         const cluster = new ClusterByHand({ size, settings: given, step })
         play(cluster, moves)

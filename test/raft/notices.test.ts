@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeNotice, encodeNotice, type Notice } from '../../src/raft/notices.js'
 
 const [one, two, three] = ['3ff0000000000000', '4000000000000000', '4008000000000000']
@@ -42,6 +42,6 @@ it.each(['{"_tag":"Later"}', '{"_tag":"Conditions","rank":"1","stores":true}', '
   expect(decodeNotice(Buffer.from(text.padEnd(32)))).toBeNull()
 })
 
-it('no bytes make the codec throw', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 64, size: 'max' }), (data) => expect(() => decodeNotice(data)).not.toThrow()))
+it('no bytes make the codec throw', async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 64, size: 'max' }), (data) => expect(() => decodeNotice(data)).not.toThrow()))
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isDeepStrictEqual } from 'node:util'
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { Server } from '../../src/raft/state/server.js'
@@ -22,7 +22,7 @@ const deepFreeze = <A>(value: A): A => {
 const sizes = fc.constantFrom(1, 3, 3, 5)
 
 /** Runs random schedules on a cluster with this `step`. */
-const inAnySchedule = (does: typeof checkedStep): void =>
+const inAnySchedule = (does: typeof checkedStep): Promise<void> =>
   fc.assert(
     fc.property(sizes, settings, schedule, (size, given, moves) => {
       const cluster = new ClusterByHand({ size, settings: given, step: does })
@@ -33,17 +33,17 @@ const inAnySchedule = (does: typeof checkedStep): void =>
   )
 
 describe('step is pure', () => {
-  it('no rule changes its arguments: server and event may be frozen', () => {
+  it('no rule changes its arguments: server and event may be frozen', async () => {
     let frozen = 0
-    inAnySchedule((server, event, at) => {
+    await inAnySchedule((server, event, at) => {
       frozen++
       return checkedStep(deepFreeze(server), deepFreeze(event), at)
     })
     expect(frozen).toBeGreaterThan(1_000)
   })
 
-  it('the same event at the same server has the same result, however often it is repeated', () => {
-    inAnySchedule((server, event, at) => {
+  it('the same event at the same server has the same result, however often it is repeated', async () => {
+    await inAnySchedule((server, event, at) => {
       const once = checkedStep(server, event, at)
       const again = step(server, event, at)
       expect(isDeepStrictEqual(again.effects, once.effects)).toBe(true)
@@ -53,7 +53,7 @@ describe('step is pure', () => {
     })
   })
 
-  it('unchanged means identical: a new value differs from the old one', () => {
+  it('unchanged means identical: a new value differs from the old one', async () => {
     const fields = [
       'applyingIndex',
       'commitIndex',
@@ -80,7 +80,7 @@ describe('step is pure', () => {
           a[field] !== b[field] &&
           isDeepStrictEqual(field === 'log' ? [a.log.base, ...a.log] : a[field], field === 'log' ? [b.log.base, ...b.log] : b[field]),
       )
-    inAnySchedule((server, event, at) => {
+    await inAnySchedule((server, event, at) => {
       const stepped = checkedStep(server, event, at)
       expect({ event, alike: alike(server, stepped.server) }).toEqual({ event, alike: [] })
       const isUnchanged = fields.every((field) => server[field] === stepped.server[field])

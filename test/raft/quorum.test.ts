@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isQuorum, quorumValue } from '../../src/raft/quorum.js'
 
 /**
@@ -20,8 +20,8 @@ const sets = fc.oneof(fc.tuple(set), fc.tuple(set, set))
 const values = fc.array(fc.nat(9), { minLength: voters.length, maxLength: voters.length })
 
 describe('majorities', () => {
-  it('quorumValue is the greatest N that a majority of every set has reached, as trying every N shows', () => {
-    fc.assert(
+  it('quorumValue is the greatest N that a majority of every set has reached, as trying every N shows', async () => {
+    await fc.assert(
       fc.property(sets, values, (voterSets, reached) => {
         const value = (voter: string): number => reached[voters.indexOf(voter)]!
         expect(quorumValue(voterSets, value)).toBe(slowQuorumValue(voterSets, value))
@@ -30,8 +30,8 @@ describe('majorities', () => {
     )
   })
 
-  it('isQuorum and quorumValue agree about the majority', () => {
-    fc.assert(
+  it('isQuorum and quorumValue agree about the majority', async () => {
+    await fc.assert(
       fc.property(sets, fc.subarray(voters), (voterSets, has) => {
         expect(isQuorum(voterSets, (voter) => has.includes(voter))).toBe(
           quorumValue(voterSets, (voter) => (has.includes(voter) ? 1 : 0)) === 1,
@@ -40,8 +40,8 @@ describe('majorities', () => {
     )
   })
 
-  it('any two quorums have a voter in common', () => {
-    fc.assert(
+  it('any two quorums have a voter in common', async () => {
+    await fc.assert(
       fc.property(sets, fc.subarray(voters), fc.subarray(voters), (voterSets, some, others) => {
         fc.pre([some, others].every((them) => isQuorum(voterSets, (voter) => them.includes(voter))))
         expect(voterSets.every((set) => set.some((voter) => some.includes(voter) && others.includes(voter)))).toBe(true)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry } from '../../src/raft/state/entry.js'
 import { after, maxIndex } from '../../src/raft/ids.js'
 import type { Log } from '../../src/raft/state/log.js'
@@ -11,9 +11,9 @@ import { mend, play, schedule, settings } from './schedule.js'
 const suffix = (log: Log, other: Log): ReadonlyArray<Entry> => log.from(after(maxIndex(log.base.index, other.base.index)))
 
 describe('any schedule', () => {
-  it('"safety must not depend on timing" (§5.6); and when the faults end, all reach the same log', () => {
+  it('"safety must not depend on timing" (§5.6); and when the faults end, all reach the same log', async () => {
     // The invariants of each server and the properties of Figure 3 are checked after every step, in the cluster.
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(1, 2, 3, 3, 3, 4, 5), settings, schedule, (size, given, moves) => {
         const cluster = new ClusterByHand({ size, settings: given })
         play(cluster, moves)

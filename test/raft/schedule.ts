@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { logIndex, type NodeId, nodeId, writeSeq } from '../../src/raft/ids.js'
 import type { MembershipChange } from '../../src/raft/state/membershipChange.js'
 import type { Settings } from '../../src/raft/settings.js'

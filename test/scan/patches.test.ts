@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { applyPatches, enablePatches, freeze } from 'immer'
 import { patchesBetween } from '../../src/scan/patches.js'
@@ -19,8 +19,8 @@ const { value } = fc.letrec((tie) => ({
   ),
 }))
 
-it('immer makes a state from the former one and the patches, whatever their fields are named', () => {
-  fc.assert(
+it('immer makes a state from the former one and the patches, whatever their fields are named', async () => {
+  await fc.assert(
     fc.property(value, value, (previous, state) => {
       const patches = patchesBetween({ isJson: true }, replicaOf(previous), replicaOf(state))!
       expect(JSON.stringify(applyPatches(previous as object, [...patches]))).toBe(JSON.stringify(state))

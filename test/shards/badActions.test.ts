@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Observable } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/service/key.js'
@@ -123,8 +123,8 @@ const sentences =
   /^(There is|Group \d|The (prefix|store)|A (prefix|group)|.* (cannot name a machine|is the last|is drained|has left|the key __proto__))/s
 
 describe('any log of the map', () => {
-  it.each([1, checkedSince])('of version %d ends in maps and sentences, and no leader throws', (version) => {
-    fc.assert(
+  it.each([1, checkedSince])('of version %d ends in maps and sentences, and no leader throws', async (version) => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(aCommand, fc.boolean()), { maxLength: 25, size: 'max' }), members, (commands, voters) => {
         let state = begun
         for (const [command, settles] of commands) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { key } from '../../src/service/key.js'
 import { type Acted, begin, divide, drain, join, leave, move, recover, termLeap } from '../../src/shards/actions.js'
@@ -9,8 +9,8 @@ import { type Report, reported } from '../../src/shards/reports.js'
 import { anAction, aRun } from './model.js'
 
 describe('machines with old copies of the map', () => {
-  it('never lose a majority, begin no group twice, and arrive at what is wanted', () => {
-    fc.assert(
+  it('never lose a majority, begin no group twice, and arrive at what is wanted', async () => {
+    await fc.assert(
       fc.property(aRun, ({ broken }) => {
         expect([...broken]).toEqual([])
       }),
@@ -46,8 +46,8 @@ describe('a recovered group', () => {
 })
 
 describe('the actions of operators', () => {
-  it('raise the epoch by one, or change nothing', () => {
-    fc.assert(
+  it('raise the epoch by one, or change nothing', async () => {
+    await fc.assert(
       fc.property(fc.array(anAction, { maxLength: 20 }), (actions) => {
         let map = three
         for (const act of actions) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { key } from '../../src/service/key.js'
 import { type Acted, begin, divide, drain, join, leave, lose, move, regain } from '../../src/shards/actions.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Placement, spread, spreadLeaders } from '../../src/shards/spread.js'
 
 const machines: fc.Arbitrary<ReadonlyArray<string>> = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g'), { minLength: 1 })
@@ -13,8 +13,8 @@ const moved = (before: Placement, after: Placement): number =>
   after.flatMap((group, i) => group.filter((machine) => !before[i]!.includes(machine))).length
 
 describe('replicas', () => {
-  it('are even, and each group has its copies on different machines', () => {
-    fc.assert(
+  it('are even, and each group has its copies on different machines', async () => {
+    await fc.assert(
       fc.property(fc.nat(12), machines, machines, fc.integer({ min: 1, max: 3 }), (groups, first, then, copies) => {
         const placement = spread(fromNothing(groups, first, copies), then, copies)
         expect(rangeOf(loadsOf(placement, then))).toBeLessThanOrEqual(1)
@@ -23,8 +23,8 @@ describe('replicas', () => {
     )
   })
 
-  it('move only to a machine that joins, and no more than it gets', () => {
-    fc.assert(
+  it('move only to a machine that joins, and no more than it gets', async () => {
+    await fc.assert(
       fc.property(fc.nat(12), machines, fc.integer({ min: 1, max: 3 }), (groups, on, copies) => {
         fc.pre(on.length >= copies)
         const before = fromNothing(groups, on, copies)
@@ -34,8 +34,8 @@ describe('replicas', () => {
     )
   })
 
-  it('move only from a machine that leaves, if a group has one copy', () => {
-    fc.assert(
+  it('move only from a machine that leaves, if a group has one copy', async () => {
+    await fc.assert(
       fc.property(fc.nat(12), machines, (groups, on) => {
         const before = fromNothing(groups, [...on, 'old'], 1)
         expect(moved(before, spread(before, on, 1))).toBe(loadsOf(before, ['old'])[0])
@@ -43,8 +43,8 @@ describe('replicas', () => {
     )
   })
 
-  it('do not depend on the order in which machines are named', () => {
-    fc.assert(
+  it('do not depend on the order in which machines are named', async () => {
+    await fc.assert(
       fc.property(fc.nat(12), machines, (groups, on) => {
         expect(fromNothing(groups, [...on].reverse(), 2)).toEqual(fromNothing(groups, on, 2))
       }),
@@ -57,8 +57,8 @@ describe('replicas', () => {
 })
 
 describe('leaders', () => {
-  it('are machines of their groups, and as many everywhere if all groups are everywhere', () => {
-    fc.assert(
+  it('are machines of their groups, and as many everywhere if all groups are everywhere', async () => {
+    await fc.assert(
       fc.property(fc.nat(12), machines, machines, (groups, on, others) => {
         const everywhere: Placement = Array(groups).fill(on)
         const former = spreadLeaders(Array(groups).fill(others), Array(groups).fill(''))

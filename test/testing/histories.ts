@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type KeyValueInput, keyValueModel, type KeyValueOutput, type Operation } from '../../streams/testing.js'
 
 export type KvOperation = Operation<KeyValueInput, KeyValueOutput>

@@ -1,5 +1,3 @@
-import { isNativeError } from 'node:util/types'
-
 const maxFrames = 3
 const maxPlaceLength = 300
 /** The search for a place is quadratic, and a key makes a frame as long as it likes. */
@@ -13,7 +11,7 @@ const unreadable = 'a value without a readable stack'
 export const describeThrown = (thrown: unknown): string => {
   try {
     // A thrown payload may have fields with the names of an error's fields.
-    if (!isNativeError(thrown) && !(thrown instanceof Error)) return unreadable
+    if (!Error.isError(thrown) && !(thrown instanceof Error)) return unreadable
     const { stack, message } = thrown
     const { name } = (Object.getPrototypeOf(thrown) as Error).constructor
     const places = placesIn(stack ?? '', message)

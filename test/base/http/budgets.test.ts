@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { EventEmitter } from 'node:events'
 import type { ServerResponse } from 'node:http'
@@ -26,8 +26,8 @@ const kv: fc.Arbitrary<KeyValue> = fc
   }))
 
 describe('pieces', () => {
-  it('joined, are the same JSON as in one piece', () => {
-    fc.assert(
+  it('joined, are the same JSON as in one piece', async () => {
+    await fc.assert(
       fc.property(fc.array(kv, { maxLength: 4 }), (kvs) => {
         const changes = kvs.map((one, i): KeyChange =>
           i % 2 === 0
@@ -56,12 +56,12 @@ describe('pieces', () => {
     expect([...chunksOf(value)].map(({ length }) => length)).toEqual(new Array(16).fill(chunkBytes))
   })
 
-  it('of a batch of replies can be read when they are joined', () => {
+  it('of a batch of replies can be read when they are joined', async () => {
     const replies = fc.array(
       kv.map((one): KvReply => ({ _tag: 'Got', revision: revision(9), kv: one })),
       { maxLength: 4 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(replies, (sent) => {
         const pieces = [...repliesInPieces(sent, 1_000)]
         expect(decodeReplies(Buffer.concat(pieces))).toMatchObject(either.right(sent))

@@ -27,9 +27,9 @@ describe('a timer', () => {
   }
   const milliseconds = fc.integer({ min: 0, max: 40 }).map((tenths) => tenths / 10)
 
-  it('never fires early, whatever fractions of a millisecond pass', () => {
+  it('never fires early, whatever fractions of a millisecond pass', async () => {
     const script = fc.array(fc.tuple(milliseconds, fc.integer({ min: 1, max: 6 })), { maxLength: 20, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(script, fc.array(milliseconds), (timers, steps) => {
         const loop = eventLoop()
         const early: string[] = []
@@ -50,8 +50,8 @@ describe('a timer', () => {
     )
   })
 
-  it('nor does an election timer that is armed again and again', () => {
-    fc.assert(
+  it('nor does an election timer that is armed again and again', async () => {
+    await fc.assert(
       fc.property(fc.array(milliseconds, { minLength: 1, maxLength: 30, size: 'max' }), fc.array(milliseconds), (arms, steps) => {
         const loop = eventLoop()
         const effect$ = new Subject<Effect>()

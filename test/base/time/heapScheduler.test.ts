@@ -93,7 +93,7 @@ describe('the order of actions', () => {
     expect(ran).toEqual(['a', 'b'])
   })
 
-  it('is that of a list that is sorted each time', () => {
+  it('is that of a list that is sorted each time', async () => {
     const action = fc.record({
       delayMs: fc.integer({ min: -1, max: 6 }),
       /** The work of an action: it schedules some more, and cancels a present one. */
@@ -134,7 +134,7 @@ describe('the order of actions', () => {
       scheduler.runUntil(scheduler.now() + 100)
       return ran
     }
-    fc.assert(
+    await fc.assert(
       fc.property(script, (steps) => {
         expect(play(new VirtualScheduler(), steps)).toEqual(play(new NaiveScheduler(), steps))
       }),
@@ -143,9 +143,9 @@ describe('the order of actions', () => {
   })
 })
 
-it('stays the same for the others when one is cancelled', () => {
+it('stays the same for the others when one is cancelled', async () => {
   const delays = fc.array(fc.tuple(fc.integer({ min: 1, max: 1_000 }), fc.boolean()), { maxLength: 80, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(delays, (given) => {
       const scheduler = new VirtualScheduler()
       const ran: number[] = []

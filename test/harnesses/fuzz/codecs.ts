@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 } from 'node:zlib'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
@@ -49,15 +49,15 @@ import { configuration, incarnation, pointer } from '../../raft/storage/values.j
 export interface Codec {
   readonly name: string
   /** Bytes to begin with. */
-  readonly samples: (seed: number) => ReadonlyArray<Uint8Array>
+  readonly samples: (seed: number) => Promise<ReadonlyArray<Uint8Array>>
   readonly read: (bytes: Buffer) => unknown
 }
 
 const numRuns = 300
 const sampled =
   <A>(arbitrary: fc.Arbitrary<A>, encode: (value: A) => Uint8Array) =>
-  (seed: number): ReadonlyArray<Uint8Array> =>
-    fc.sample(arbitrary, { numRuns, seed }).map(encode)
+  async (seed: number): Promise<ReadonlyArray<Uint8Array>> =>
+    (await fc.sample(arbitrary, { numRuns, seed })).map(encode)
 
 const settings = settingsFor(
   unknownUser,
@@ -143,7 +143,7 @@ export const codecs: ReadonlyArray<Codec> = [
   { name: 'a message of Raft', samples: sampled(message, encodeMessage), read: (bytes) => admit(bytes) },
   {
     name: 'frames on a connection',
-    samples: (seed) => [
+    samples: async (seed) => [
       helloFrame(greeting),
       welcomeFrame({ ...greeting, named: false }),
       closeFrame('frame'),
@@ -152,7 +152,7 @@ export const codecs: ReadonlyArray<Codec> = [
         [7, 6],
       ]),
       announcementFrame({ group: 7, incarnation: greeting.incarnation, constants: {}, run: undefined }),
-      ...sampled(message, (one) => frameOf(frameType.message, Buffer.concat([Buffer.alloc(4), encodeMessage(one)])))(seed),
+      ...(await sampled(message, (one) => frameOf(frameType.message, Buffer.concat([Buffer.alloc(4), encodeMessage(one)])))(seed)),
     ],
     read: (bytes) => new FrameReader(4_096).push(bytes, readFrame),
   },
@@ -167,12 +167,12 @@ export const codecs: ReadonlyArray<Codec> = [
   { name: 'a batch of replies', samples: sampled(fc.array(aResult, { maxLength: 5 }), encodeReplies), read: decodeReplies },
   {
     name: 'events of a watch',
-    samples: (seed) => [
+    samples: async (seed) => [
       // Half of a surrogate pair is no text.
       Buffer.from('data: {"revision":2,"events":[{"type":"delete","key":"\\ud83d"}]}\n\n'),
-      ...sampled(fc.array(aChange, { maxLength: 3 }), (events) =>
+      ...(await sampled(fc.array(aChange, { maxLength: 3 }), (events) =>
         Buffer.from(`id: 2\ndata: ${JSON.stringify({ revision: 2, events })}\n\n`),
-      )(seed),
+      )(seed)),
     ],
     read: (bytes) => sseReader(1 << 20)(bytes.toString()).map(({ data }) => messageIn(data)),
   },
@@ -188,7 +188,7 @@ export const codecs: ReadonlyArray<Codec> = [
   },
   {
     name: 'records of a log',
-    samples: (seed) => [
+    samples: async (seed) => [
       encodeSegmentHeader({
         format: 'rxraft log 2',
         group: 0,
@@ -204,10 +204,10 @@ export const codecs: ReadonlyArray<Codec> = [
       pointerBytes,
       encodeIdentity(identity),
       encodeIdentityCopy(identity),
-      ...sampled(
+      ...(await sampled(
         message.filter((one) => one._tag === 'AppendEntries'),
         ({ entries }) => packed(entries),
-      )(seed),
+      )(seed)),
     ],
     read: (bytes) => [decodeSegmentHeader, readPointer, readHardState, readPacked, decodeIdentity].map((read) => read(bytes)),
   },

@@ -29,9 +29,9 @@ const timed = (now: () => number, run: () => unknown): number => {
  * Gives `inputs` to a codec: its samples, and then mangled ones. The clock is `now`, in milliseconds. An input that is
  * slower than all before is read again: it counts only if it is slow each time, for a machine may pause.
  */
-export const fuzz = ({ samples, read }: Codec, inputs: number, seed: number, now: () => number): Fuzzed => {
+export const fuzz = async ({ samples, read }: Codec, inputs: number, seed: number, now: () => number): Promise<Fuzzed> => {
   const random = seeded(seed)
-  const begins = samples(seed)
+  const begins = await samples(seed)
   let slowestMs = 0
   for (let n = 1; n <= inputs; n++) {
     const bytes = n <= begins.length ? Buffer.from(begins[n - 1]!) : mangled(begins, random)

@@ -1,4 +1,5 @@
-import fc from 'fast-check'
+import { inspect } from 'node:util'
+import * as fc from 'fast-check'
 import { say } from '../../../bench/report.js'
 import { count, tool } from '../../../bench/tool.js'
 import { hostileMessage, meetHostile, serversInEveryRole } from '../../raft/hostileMessages.js'
@@ -29,8 +30,8 @@ const { inputs, messages, connections, seed, json } = tool('fuzz', 'Gives hostil
   .opts<Asked>()
 say(`seed ${seed}`)
 
-const results = codecs.map((codec) => {
-  const result = fuzz(codec, inputs, seed, () => performance.now())
+const results = await Array.fromAsync(codecs, async (codec) => {
+  const result = await fuzz(codec, inputs, seed, () => performance.now())
   const { finding, slowestMs } = result
   say(`${codec.name}: ${result.inputs} inputs, the slowest took ${slowestMs.toFixed(1)} ms`)
   if (finding !== null) say(`  ${finding.why}\n  ${finding.hex}`)
@@ -41,11 +42,8 @@ let met = 0
 let broken: string | null = null
 const history = fc.tuple(fc.constantFrom(...serversInEveryRole), fc.array(hostileMessage, { maxLength: 12 }))
 for (let round = 0; met < messages && broken === null; round++) {
-  const result = fc.check(
-    fc.property(history, ([server, them]) => void (met += meetHostile(server, them))),
-    { seed: seed + round, numRuns: 1_000 },
-  )
-  if (result.failed) broken = fc.defaultReportMessage(result) ?? 'a property failed'
+  const keepsInvariants = fc.property(history, ([server, them]) => void (met += meetHostile(server, them)))
+  broken = await fc.assert(keepsInvariants, { seed: seed + round, numRuns: 1_000 }).then(() => null, inspect)
 }
 say(broken ?? `a server: ${met} messages, and no invariant broke`)
 

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { changed } from '../../../src/kv/auth/changes.js'
 import type { AuthChange } from '../../../src/kv/auth/commands.js'
 import { refusalToRead } from '../../../src/kv/auth/rights.js'
@@ -21,8 +21,8 @@ const aChange = fc.oneof(
 )
 const bytesOf = (auth: Auth): number => encodeRequest({ caller: anonymous, command: { _tag: 'TakeUsers', auth } }).length
 
-it('users that are cut to a size fit, are as new, and allow nothing more', () => {
-  fc.assert(
+it('users that are cut to a size fit, are as new, and allow nothing more', async () => {
+  await fc.assert(
     fc.property(fc.array(aChange, { maxLength: 40, size: 'max' }), fc.integer({ min: 16, max: 400 }), (changes, maxBytes) => {
       const auth = changes.reduce<Auth>(
         (now, change) => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import type { Txn, TxnOp } from '../../../src/kv/command.js'
 import type { Compare, Relation } from '../../../src/kv/compare.js'
@@ -102,8 +102,8 @@ const operation: fc.Arbitrary<Twin<KvOperation<unknown>, TxnOp>> = fc.oneof(
 const built = <Built>(twins: ReadonlyArray<Twin<Built, unknown>>) => twins.map(([one]) => one)
 const written = <Written>(twins: ReadonlyArray<Twin<unknown, Written>>) => twins.map(([, one]) => one)
 
-it('a transaction is the command that one would write by hand', () => {
-  fc.assert(
+it('a transaction is the command that one would write by hand', async () => {
+  await fc.assert(
     fc.property(fc.array(condition), fc.array(operation), fc.array(operation), (conditions, success, failure) => {
       let sent: unknown
       const ask = (({ command }) => {

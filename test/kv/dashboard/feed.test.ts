@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { applyPatches, enablePatches } from 'immer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { assignChanges, Feed, type FeedEvent } from '../../../streams/kv/dashboard/feed.js'
 
 enablePatches()
@@ -20,8 +20,8 @@ const after = (before: Shown, news: FeedEvent<Shown> | null): Shown =>
   news === null ? before : news._tag === 'State' ? news.state : applyPatches(before, [...news.patches])
 
 describe('a feed', () => {
-  it('leads each reader to the present state, however much it has missed', () => {
-    fc.assert(
+  it('leads each reader to the present state, however much it has missed', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.record({ next: shown, reads: fc.boolean() })), (changes) => {
         const feed = new Feed(first, 'a', 3)
         let reader: Shown = first

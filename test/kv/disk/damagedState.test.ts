@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { filter, firstValueFrom, from, lastValueFrom, type SchedulerLike } from 'rxjs'
 import { anonymous, digest, encodeRequest, everything, key, type KvResult, range, type Store } from '../../../src/kv/index.js'
 import { revision } from '../../../src/kv/ids.js'
@@ -85,7 +85,7 @@ const digestIn = async (directory: string): Promise<number> => {
 it('each wrong bit of a state is found, or changes nothing', async () => {
   expect(checkState(whole)).toEqual(either.right({ index: 301, revision: 301 }))
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.nat(7), async (at, bit) => {
+    fc.property(fc.nat(), fc.nat(7), async (at, bit) => {
       const directory = harmed((bytes) => {
         bytes[at % bytes.length]! ^= 1 << bit
         return bytes

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Subscription } from 'rxjs'
 import {
   anonymous,
@@ -41,7 +41,7 @@ describe('a store on the disk', () => {
     { keys: 'long', prefix: '\0'.repeat(899) },
   ])('answers like one in memory, through writes, compactions, restarts and snapshots: $keys keys', async ({ prefix }) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(aStep, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(aStep, { maxLength: 40 }), async (steps) => {
         const disk = new Disk()
         await disk.open()
         let whole = emptyStore(limits)

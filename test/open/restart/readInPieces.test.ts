@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BehaviorSubject, of, VirtualTimeScheduler } from 'rxjs'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { parseState } from '../../../src/store/log/stateLines.js'
@@ -35,8 +35,8 @@ function* parse(reader: LineReader, isTrusted = false) {
   return (yield* parseIndexes(reader, yield* parseState(reader, storedHashOf), initial)).state
 }
 
-it('pieces of any length give the rows, sizes, hashes and indexes that were built from the values', () => {
-  fc.assert(
+it('pieces of any length give the rows, sizes, hashes and indexes that were built from the values', async () => {
+  await fc.assert(
     fc.property(rows, rows, fc.integer({ min: 20, max: 5_000 }), fc.boolean(), (alone, inner, pieceBytes, isTrusted) => {
       const state = stateOf(alone, inner)
       const bytes = new TextEncoder().encode(storedTextOf(state))

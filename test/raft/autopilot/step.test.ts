@@ -1,7 +1,7 @@
 import { ok } from 'node:assert'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
 import { reasonAmong } from '../../../src/raft/conditions.js'
 import { conditionsOf } from '../../../src/raft/autopilot/diagnosis.js'
@@ -133,7 +133,7 @@ const move = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ status: ofOwnRemoval }) },
 )
 
-it('keeps its invariants in any order of events', () => {
+it('keeps its invariants in any order of events', async () => {
   const seen = new Set<string>()
   const property = fc.property(fc.array(move, { maxLength: 150, size: 'max' }), (moves) => {
     const harness = new Harness(seen)
@@ -144,7 +144,7 @@ it('keeps its invariants in any order of events', () => {
       else harness.become(one.server)
     }
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
   expect([...seen].sort().join(' ')).toBe('ArmTimer Empty Expelled Following Leading Persist Probe Read Repair Report Stop Switching Warn')
 }, 60_000)
 

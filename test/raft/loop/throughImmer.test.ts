@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isDeepStrictEqual } from 'node:util'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -89,9 +89,9 @@ const identities = (states: ReadonlyArray<Server>): ReadonlyArray<number> => {
 }
 
 describe('the states of a server without the option `step`', () => {
-  it('are frozen, hold no draft, and are those of checkedStep, with the same effects and the same identical parts, whenever a user looks', () => {
+  it('are frozen, hold no draft, and are those of checkedStep, with the same effects and the same identical parts, whenever a user looks', async () => {
     let compared = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.array(move, { minLength: 10, maxLength: 25 }), (seed, moves) => {
         const thawed: string[] = []
         const ours = watched(seed, moves, {}, (state) => thawed.push(...thawedIn(state, 'state')))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import { logIndex, messageSeq, nodeId, term, maxIncludedIndex } from '../../../src/raft/ids.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
@@ -153,8 +153,8 @@ describe('a message as bytes', () => {
     },
   )
 
-  it('decodes to the same message', () => {
-    fc.assert(
+  it('decodes to the same message', async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         const bytes = encodeMessage(value)
         expect(bytes.length).toBe(messageByteLength(value))
@@ -163,8 +163,8 @@ describe('a message as bytes', () => {
     )
   })
 
-  it('can be written anywhere into a larger buffer, and changes nothing beside it', () => {
-    fc.assert(
+  it('can be written anywhere into a larger buffer, and changes nothing beside it', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(9), (value, offset) => {
         const target = new Uint8Array(offset + messageByteLength(value) + 3).fill(0x55)
         expect(writeMessage(value, target, offset)).toBe(target.length - 3)
@@ -319,8 +319,8 @@ describe('bytes are refused', () => {
     expect(admit(Uint8Array.from(longer))).toMatchObject({ reason })
   })
 
-  it('that are only the beginning of a message', () => {
-    fc.assert(
+  it('that are only the beginning of a message', async () => {
+    await fc.assert(
       fc.property(
         message.filter(({ _tag }) => _tag !== 'AppendEntries'),
         (value) => {
@@ -332,13 +332,13 @@ describe('bytes are refused', () => {
     )
   })
 
-  it('that were changed never throw, and an accepted message has exactly these bytes', () => {
+  it('that were changed never throw, and an accepted message has exactly these bytes', async () => {
     const change = fc.oneof(
       fc.record({ at: fc.nat(), byte: fc.nat(255) }),
       fc.record({ cutTo: fc.nat() }),
       fc.record({ append: fc.uint8Array({ minLength: 1, maxLength: 20 }) }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.array(change, { minLength: 1, maxLength: 6 }), (value, changes) => {
         let mutated: Uint8Array = encodeMessage(value)
         for (const c of changes) {
@@ -353,8 +353,8 @@ describe('bytes are refused', () => {
     )
   })
 
-  it('that are random never throw, and the work is bounded by their number', () => {
-    fc.assert(
+  it('that are random never throw, and the work is bounded by their number', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), fc.constantFrom(0, 1, 2, 3, 4), (noise, tag) => {
         const decoded = decodeMessage(Uint8Array.from([tag, ...noise]))
         if (either.isLeft(decoded)) return

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { of } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type Incarnation, logIndex, maxClockTerm, maxTerm, maxTermLead, maxTermStep, term } from '../../../src/raft/ids.js'
@@ -143,9 +143,9 @@ describe('a follower never gives up what it has committed', () => {
     expect(after(refusing, timeout(2)).currentTerm).toBe(9)
   })
 
-  it('finds a contradiction below its snapshot exactly where the whole log shows one', () => {
+  it('finds a contradiction below its snapshot exactly where the whole log shows one', async () => {
     const steps = fc.array(fc.nat(2), { minLength: 1, maxLength: 30 })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(), fc.nat(), fc.nat(), fc.nat(40), (steps, first, second, at, T) => {
         const whole = logOf(steps.map((_, i) => 1 + steps.slice(0, i).reduce((sum, step) => sum + step, 0)))
         const [a, b, index] = [first, second, at].map((n) => logIndex(n % (whole.lastIndex + 1)))

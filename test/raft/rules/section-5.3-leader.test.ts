@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -254,8 +254,8 @@ describe('"If AppendEntries fails because of log inconsistency: decrement nextIn
       }
     })
 
-  it('"the leader will … bring the follower’s log to its own": in at most one refusal for each term of the follower, and one for its length', () => {
-    fc.assert(
+  it('"the leader will … bring the follower’s log to its own": in at most one refusal for each term of the follower, and one for its length', async () => {
+    await fc.assert(
       fc.property(logs, ({ ours, theirs }) => {
         const T = Math.max(0, ...ours, ...theirs) + 2
         const first = on(leader({ T, log: ours }), heartbeatDue(1))

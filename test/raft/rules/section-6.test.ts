@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { type Incarnation, logIndex, type NodeId, nodeId, term } from '../../../src/raft/ids.js'
 import { membershipSentence } from '../../../src/raft/membershipRefusal.js'
@@ -135,10 +135,10 @@ describe('§6: the configuration after a change', () => {
     return majorities(a).every((one) => majorities(b).every((other) => one.some((id) => other.includes(id))))
   }
 
-  it('each majority of a configuration shares a server with each majority of the next', () => {
+  it('each majority of a configuration shares a server with each majority of the next', async () => {
     const ids = [n1, n2, n3, n4, n5]
     const part = fc.subarray(ids)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.subarray(ids, { minLength: 1 }), part, part, part, (voters, promoted, demoted, removed) => {
         const learners = ids.filter((id) => !voters.includes(id))
         const rest = ids.filter((id) => !removed.includes(id))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { map, take } from 'rxjs'
 import { json, scanMachine } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
@@ -91,7 +91,7 @@ describe('whileLeading with a scanMachine', () => {
   })
 })
 
-it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the state of the leader (%#)', (options) => {
+it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the state of the leader (%#)', async (options) => {
   const code = userCodeOf(
     scanMachine<unknown, unknown>((_, next) => next, null, options),
     json(),
@@ -99,7 +99,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
   )
   const key = fc.constantFrom('a', 'b', '0', '7', '$bytes', '$', '__proto__', 'constructor', 'toJSON', 'length')
   const values = [fc.constantFrom(null, 0, -0, 1, true, '', '\ud83d', '😀'.repeat(200), `${'😀'.repeat(199)}😁`)]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.anything({ key, values, maxDepth: 3 })), (states) => {
       let leader = firstReplica(code)
       let follower = leader

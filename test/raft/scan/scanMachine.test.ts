@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
 import { z } from 'zod'
@@ -144,11 +144,11 @@ describe('the state of a scanMachine', () => {
       [cycle],
     ])('refuses %p at once', (x) => expect(() => machine.reduce(machine.seed(), { x })).toThrow(/state/))
 
-    it('is always what a snapshot gives back', () => {
+    it('is always what a snapshot gives back', async () => {
       const values = fc.array(
         fc.anything({ withNullPrototype: true, withDate: true, withSparseArray: true, key: fc.constantFrom('a', 'b', '0') }),
       )
-      fc.assert(
+      await fc.assert(
         fc.property(values, (commands) => {
           let state = machine.seed()
           for (const command of commands) {

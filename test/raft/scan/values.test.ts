@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { json, scanMachine, utf8 } from 'rxraft'
 import { scanCluster } from './cluster.js'
 
-it('json() gives back every key, with any spacing', () => {
+it('json() gives back every key, with any spacing', async () => {
   const key = fc.constantFrom('a', '\\', '\n', '"', '$', '$#', '$#97', '"$#', '$#\\', '__proto__', '7')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.anything({ key, values: [key], maxDepth: 3 }), fc.constantFrom(':', ' : '), (value, colon) => {
       const text = JSON.stringify(value)
       expect(JSON.stringify(json().decode(utf8.encode(text.replaceAll(':', colon))))).toBe(text)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Histogram, IndexWaits } from '../../../streams/raft/server/metrics/durations.js'
 
 describe('Histogram', () => {
@@ -42,11 +42,11 @@ describe('IndexWaits', () => {
     }
   }
 
-  it('counts as its slow twin does', () => {
+  it('counts as its slow twin does', async () => {
     const moves = fc.array(fc.record({ laterMs: fc.nat(4), appended: fc.nat(3), ended: fc.nat(4), forgets: fc.nat(20) }), {
       maxLength: 200,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(moves, (all) => {
         const [fast, slow] = [new IndexWaits(), twin()]
         let [at, begun, ended] = [0, 0, 0]

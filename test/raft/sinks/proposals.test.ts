@@ -434,7 +434,7 @@ describe('proposing from within', () => {
   })
 })
 
-it('with any events, each proposal has one stream of events, with its own result, and is counted once', () => {
+it('with any events, each proposal has one stream of events, with its own result, and is counted once', async () => {
   const actions = fc.array(
     fc.oneof(
       fc.record({ do: fc.constant('propose'), n: fc.integer({ min: 1, max: 5 }) }),
@@ -444,7 +444,7 @@ it('with any events, each proposal has one stream of events, with its own result
   )
   const reported =
     /^(Appended (\d+)(,Committed \2)?(,Applied \2,\||,Indeterminate \2,\|)|NotLeader (n2|null),\||Stopped,\||Overloaded maxProposals,\|)$/
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (script) => {
       const { clients, propose, turn, tell, commit, apply, kill, commitIndex } = atLeader({ maxProposals: 12 })
       const stories: string[][] = []

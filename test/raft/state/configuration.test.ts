@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { Address, isAddress } from '../../../src/raft/state/address.js'
 import {
@@ -53,8 +53,8 @@ describe('entries', () => {
     expect(noopEntry(term(2))).toEqual({ term: 2, kind: 'noop', size: 0, command: new Uint8Array(0) })
   })
 
-  it('a configuration survives as an entry', () => {
-    fc.assert(
+  it('a configuration survives as an entry', async () => {
+    await fc.assert(
       fc.property(configuration, (it) => {
         const entry = configurationEntry(term(7), it)
         expect(entry.size).toBe(entry.command.length)
@@ -64,10 +64,10 @@ describe('entries', () => {
     )
   })
 
-  it('a configuration is written as its codec does, without other fields', () => {
+  it('a configuration is written as its codec does, without other fields', async () => {
     const more = (_: string, value: unknown): unknown =>
       typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value, more: 1 } : value
-    fc.assert(
+    await fc.assert(
       fc.property(configuration, (it) => {
         const strange = JSON.parse(JSON.stringify(it, more)) as Configuration
         expect(configurationBytes(strange)).toEqual(ascii(JSON.stringify(Configuration.encode(strange))))
@@ -83,9 +83,9 @@ describe('entries', () => {
       expect(either.right(configurationIn({ ...noopEntry(term(1)), command: ascii(text) }))).toEqual(configurationOf(ascii(text)))
   })
 
-  it('an address is what its codec takes for one', () => {
+  it('an address is what its codec takes for one', async () => {
     const anything = fc.oneof(address, fc.record({ host: fc.anything(), port: fc.oneof(fc.integer(), fc.anything()) }), fc.anything())
-    fc.assert(fc.property(anything, (it) => expect(isAddress(it)).toBe(Address.is(it))))
+    await fc.assert(fc.property(anything, (it) => expect(isAddress(it)).toBe(Address.is(it))))
   })
 
   it.each([
@@ -117,8 +117,8 @@ describe('entries', () => {
     expect(configurationOf(ascii('null'.padEnd((1 << 16) + 1)))).toEqual(either.left('a configuration of more than 64 KiB'))
   })
 
-  it('any bytes are exactly a configuration, or are refused', () => {
-    fc.assert(
+  it('any bytes are exactly a configuration, or are refused', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array(), fc.json().map(ascii)), (bytes) => {
         expect(either.isLeft(configurationOf(bytes))).toBe(true)
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, type Entry } from '../../../src/raft/state/entry.js'
 import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
@@ -133,8 +133,8 @@ const base = fc
   .map(({ index, term: t }): LogBase => ({ index: logIndex(index), term: term(index === 0 ? 0 : t), configuration: configurations[0]! }))
 
 describe('the log is a value', () => {
-  it('equals an array of entries, however often it forks, and older values never change', () => {
-    fc.assert(
+  it('equals an array of entries, however often it forks, and older values never change', async () => {
+    await fc.assert(
       fc.property(
         base,
         fc.array(change, { maxLength: 14 }),
@@ -225,8 +225,8 @@ describe('commonPrefix', () => {
     .array(fc.nat(3), { maxLength: 12 })
     .map((steps) => steps.reduce<number[]>((all, step) => [...all, (all.at(-1) ?? 1) + step], []))
 
-  it('finds the place where two logs of one server differ, like counting from the start', () => {
-    fc.assert(
+  it('finds the place where two logs of one server differ, like counting from the start', async () => {
+    await fc.assert(
       fc.property(terms, terms, terms, fc.nat(12), fc.nat(12), (shared, ours, theirs, compactOurs, compactTheirs) => {
         // After the last shared entry, no term occurs in both: one leader makes one entry at an index (§5.3).
         const last = shared.at(-1) ?? 0

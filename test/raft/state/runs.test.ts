@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type Incarnation, logIndex, type NodeId, term } from '../../../src/raft/ids.js'
@@ -47,9 +47,9 @@ describe('the later run of a data directory', () => {
     expect(isCopy(later, known)).toBe(copied)
   })
 
-  it('is never taken for a copy after a crash, however much was heard of the earlier runs', () => {
+  it('is never taken for a copy after a crash, however much was heard of the earlier runs', async () => {
     const lives = fc.array(fc.record({ writes: fc.nat(9), heard: fc.nat(9) }), { minLength: 1, maxLength: 9 })
-    fc.assert(
+    await fc.assert(
       fc.property(lives, (all) => {
         const runs: Run[] = []
         let written = 0

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { WriteProgress } from '../../../src/raft/state/writeProgress.js'
 import { logIndex, type NodeId, writeSeq } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -139,8 +139,8 @@ describe('Durable, by counting writes', () => {
   /** The slow, obvious twin: a disk that does the writes one by one. Each entry has a number of its own. */
   const change = fc.oneof(fc.record({ keep: fc.nat(8), append: fc.nat(3) }), fc.record({ acknowledge: fc.nat(6) }))
 
-  it('says how much of the present log the disk holds', () => {
-    fc.assert(
+  it('says how much of the present log the disk holds', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
         let durable = new WriteProgress(logIndex(0), writeSeq(0), writeSeq(0), [])
         let log: ReadonlyArray<number> = []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deepStrictEqual } from 'node:assert'
 import { basename } from 'node:path'
 import { lastValueFrom, VirtualTimeScheduler } from 'rxjs'

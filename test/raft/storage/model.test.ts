@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readdirSync } from 'node:fs'
 import { basename } from 'node:path'
 import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
@@ -18,7 +18,7 @@ describe('a disk and a memory', () => {
   it('hold the same after every write, whether closed or abandoned, in few segments or many', async () => {
     const segmentBytes = fc.constantFrom(500, 2_000, 64 << 20)
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         aScript(8),
         segmentBytes,
         fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),

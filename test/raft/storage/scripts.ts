@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Persist, SnapshotPointer } from '../../../src/raft/effect.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import { commandEntry, configurationEntry, noopEntry } from '../../../src/raft/state/entry.js'

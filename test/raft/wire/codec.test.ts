@@ -9,8 +9,8 @@ describe('a codec decodes the value that it encoded', () => {
     expect(bytes.decode(bytes.encode(command))).toBe(command)
   })
 
-  it('utf8, for any text that is one', () => {
-    fc.assert(
+  it('utf8, for any text that is one', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(utf8.decode(utf8.encode(text))).toBe(text)
       }),
@@ -18,9 +18,9 @@ describe('a codec decodes the value that it encoded', () => {
     expect(utf8.decode(utf8.encode('\uFEFFbyte order mark'))).toBe('\uFEFFbyte order mark')
   })
 
-  it('json, for any JSON value', () => {
+  it('json, for any JSON value', async () => {
     const { encode, decode } = json<fc.JsonValue>()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: 'binary' }), (value) => {
         expect(decode(encode(value))).toEqual(JSON.parse(JSON.stringify(value)))
       }),

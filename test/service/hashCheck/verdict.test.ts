@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beginCheck, type CheckHashes, type HashCheck, isOutvoted, withReport } from '../../../src/service/hashCheck/hashCheck.js'
 import { type HashStatus, verdict } from '../../../src/service/hashCheck/verdict.js'
 
@@ -44,9 +44,9 @@ const checkOf = (incarnation: string | null = null): CheckHashes => ({
 const reported = (check: HashCheck, server: string, hash: number | null, index = check.index): HashCheck =>
   withReport(check, { _tag: 'ReportHash', index, server, hash })!
 
-it('no order of checks and reports outvotes a majority', () => {
+it('no order of checks and reports outvotes a majority', async () => {
   const aStep = fc.option(fc.tuple(fc.constantFrom(...ids), fc.constantFrom(null, 1, 2)), { freq: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(aStep, { minLength: 40, maxLength: 80 }), (steps) => {
       let check = beginCheck(null, 0, checkOf())
       for (const step of steps) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { map, NEVER, type Observable, throwError, timer } from 'rxjs'
 import { headOfValue, numberOfHead } from '../../../src/store/rows/order.js'
 import { prometheusText } from '../../../streams/raft/server/metrics/prometheusText.js'

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { NEVER } from 'rxjs'
 import { applyJob, JobEntry, noJobs } from '../../../src/store/log/jobs.js'
 import { maxPlannedTicks } from '../../../src/store/log/plans.js'
@@ -280,10 +280,10 @@ describe('the runs under changing plans', () => {
     return fc.array(fc.record({ plan: fc.constantFrom(...plans), outage, minutes: fc.nat(4), isFormer }), { minLength: 3, maxLength: 6 })
   })
 
-  it('are those of a plain model', () => {
+  it('are those of a plain model', async () => {
     const property = fc.property(someReleases, fc.constantFrom<Missed>('last', 'all', 'skip'), (releases, missed) =>
       expect(actual(releases, missed)).toEqual(model(releases, missed)),
     )
-    fc.assert(property, { numRuns: 40 })
+    await fc.assert(property, { numRuns: 40 })
   })
 })

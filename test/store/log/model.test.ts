@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as t from 'io-ts'
 import { fromJson, stateToJson } from '../../../src/store/values/json.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
@@ -142,7 +142,7 @@ const holdsFor = (steps: ReadonlyArray<Step>, maxCommandBytes: number): void => 
   expect([sizes, internalsOfStore(follower).replica$.value.mismatch]).toEqual([Array(3).fill(restored.size().bytes), null])
 }
 
-it('leader, follower, a restored replica and a page have the state of a plain model', () => {
+it('leader, follower, a restored replica and a page have the state of a plain model', async () => {
   const steps = fc.array(aStep, { minLength: 10, maxLength: 40 })
-  fc.assert(fc.property(steps, fc.constantFrom(1_000, 1 << 20), holdsFor), { numRuns: 30, endOnFailure: true })
+  await fc.assert(fc.property(steps, fc.constantFrom(1_000, 1 << 20), holdsFor), { numRuns: 30, endOnFailure: true })
 })

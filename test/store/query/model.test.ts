@@ -74,9 +74,9 @@ const asked = fc
 
 const contentsOf = (selection: Selection<unknown>) => ({ rows: [...selection], next: selection.next })
 
-it('a selection runs again whenever it changes, and for few of the other changes', () => {
+it('a selection runs again whenever it changes, and for few of the other changes', async () => {
   const counts = { same: 0, inVain: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(asked, fc.array(edits, { minLength: 10 }), ({ rows: first, select }, steps) => {
       let rows = first
       const computations = new ComputationCache<string>({ rows })
@@ -108,10 +108,10 @@ it('a write is compared with few of a thousand ranges', () => {
   compared.mockRestore()
 })
 
-it('a page draws the beginning of what its server will send, and all of it unless it lacks rows', () => {
+it('a page draws the beginning of what its server will send, and all of it unless it lacks rows', async () => {
   const initial = { rows: empty }
   const cursors = { seal: () => '', open: () => null }
-  fc.assert(
+  await fc.assert(
     fc.property(asked, edits, edits, ({ rows, select }, withdrawn, pending) => {
       const one = query({ select: (state: typeof initial) => select(state.rows) })
       const selecting = { name: 'one', query: one, args: undefined, cursors, maxSize: { rows: 9, bytes: 9_000 } }

@@ -18,8 +18,8 @@ it.each(Object.entries({ ...connectionStories, ...crowdStories, ...databaseStori
 it('of 200 users who are banned at random, none gets the result of another, or a value after the ban', () =>
   expect(play(bansInCrowd(seeded(1)))).resolves.toBeUndefined())
 
-it.each(Object.entries(properties))('in any order of events, %s', (_, property) => {
-  fc.assert(
+it.each(Object.entries(properties))('in any order of events, %s', async (_, property) => {
+  await fc.assert(
     fc.property(fc.noShrink(fc.integer()), (seed) => property(seeded(seed))),
     { numRuns: 200 },
   )

@@ -25,7 +25,7 @@ const first = (word: string) => {
 
 it('through cuts and closed tabs, each page gets its view and no other byte, and each command counts once', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 40, maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), async (steps) => {
       endApps()
       emptyDatabases()
       const { open, store, warnings } = await app({}, ['n1', 'n2'])

@@ -2,8 +2,8 @@ import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { Ring } from '../../../streams/store/serve/ring.js'
 
-it('has the changes after each entry that it knows, and stays within its bound', () => {
-  fc.assert(
+it('has the changes after each entry that it knows, and stays within its bound', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 }), fc.integer({ min: 1, max: 200 }), (sizes, maxBytes) => {
       const ring = new Ring<string>(maxBytes)
       const texts = sizes.map((size) => 'x'.repeat(size))

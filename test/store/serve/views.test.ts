@@ -64,8 +64,8 @@ const seenBy = (view: (state: State) => unknown, state: object) => {
   return { seen: runView(run, view as never), reads: run.reads }
 }
 
-it('a view gives what it gives without tracking, and is run again whenever that changes', () => {
-  fc.assert(
+it('a view gives what it gives without tracking, and is run again whenever that changes', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...views), fc.array(edit, { minLength: 20, maxLength: 30 }), (view, edits) => {
       let state = freeze<State>({ list: [], map: {}, byUser: {} }, true)
       for (const change of edits) {
@@ -85,8 +85,8 @@ it('a view gives what it gives without tracking, and is run again whenever that 
   )
 })
 
-it('`where` finds what `filter` finds', () => {
-  fc.assert(
+it('`where` finds what `filter` finds', async () => {
+  await fc.assert(
     fc.property(fc.array(item), fc.array(name), (list, names) => {
       const expected = list.filter(({ owner, readers }) => names.some((one) => one === owner || readers.includes(one)))
       expect(where(list, ['owner', 'readers'], names)).toEqual(expected)

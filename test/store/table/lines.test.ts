@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { difference } from '../../../src/store/rows/difference.js'
 import { buildTree, type Lines, linesIn, noLines, rankOf } from '../../../src/store/rows/lines.js'
@@ -14,8 +14,8 @@ const anyText = fc.array(unit, { maxLength: 4 }).map((units) => String.fromCharC
 const sign = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
 describe('a head', () => {
-  it('gives its key back, also through UTF-8, and compares as the key does', () => {
-    fc.assert(
+  it('gives its key back, also through UTF-8, and compares as the key does', async () => {
+    await fc.assert(
       fc.property(anyText, anyText, (a, b) => {
         expect(keyOfHead(Buffer.from(headOfKey(a)).toString())).toBe(a)
         expect(sign(headOfKey(a), headOfKey(b))).toBe(sign(a, b))
@@ -24,9 +24,9 @@ describe('a head', () => {
     )
   })
 
-  it('compares as its number does', () => {
+  it('compares as its number does', async () => {
     const number = fc.oneof(fc.double({ noNaN: true }), fc.integer({ min: -3, max: 3 }))
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, (a, b) => sign(headOfValue(a), headOfValue(b)) === sign(a, b)),
       { numRuns: 2_000 },
     )
@@ -107,11 +107,11 @@ describe('a tree of lines', () => {
     expect([...work].length).toBeGreaterThan(100)
   })
 
-  it('is sorted as the engine sorts, with equal lines, long common beginnings and any code units', () => {
+  it('is sorted as the engine sorts, with equal lines, long common beginnings and any code units', async () => {
     const start = fc.constantFrom('', 'a', 'a'.repeat(63), 'a'.repeat(64), 'a'.repeat(130), 'b'.repeat(1_100))
     const rest = fc.array(unit, { maxLength: 3 }).map((codes) => String.fromCharCode(...codes))
     const repeated = fc.tuple(start, rest, fc.constantFrom(1, 1, 1, 40))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(repeated, { maxLength: 120, size: 'max' }), (all) => {
         const given = all.flatMap(([first, last, count]) => Array<string>(count).fill(`${headOfKey(first + last)}\n`))
         return [...linesIn(atOnce(sortLines(given, (line) => [line])))].join('') === [...given].sort().join('')

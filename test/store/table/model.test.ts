@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as t from 'io-ts'
 import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches, decline, shallow, slice, type SliceDraft, type Table } from '../../../streams/store.js'
@@ -119,7 +119,7 @@ const expectRows = ({ bookings }: Box, model: Map<string, Booking>): void => {
   )
 }
 
-it('a table is a map with filters, at a server, after a snapshot, after its patches and at a page', () => {
+it('a table is a map with filters, at a server, after a snapshot, after its patches and at a page', async () => {
   const rootReducer = new RootReducer({ box: any })
   const rules = { rootReducer, version: 1, migrations: {} }
   const indexes = indexesOf(rootReducer.tables)
@@ -136,7 +136,7 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
   } as const
   const pageOf = (state: State): PageState =>
     receiveSnapshot(loadingState({}), { ...header, text: atOnce(toJsonChunks(state, 4)).join('') }, null, rootReducer.tables)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 30, size: 'max' }), (commands) => {
       let replica = after(rules, emptyReplica(rootReducer), begin, { _tag: 'Register' })
       let [page, copy, model] = [pageOf(replica.state), replica.state, { rows: new Map<string, Booking>(), sold: 0 }]

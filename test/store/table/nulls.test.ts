@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { z } from 'zod'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { serializeWithIndexes } from '../../../src/store/log/storedIndexes.js'
@@ -117,7 +117,7 @@ it('a selection stays equal when a skipped row between its rows changes', () => 
   expect(shallow(select({}), select({ c: { team: 'c', until: 2 } }))).toBe(false)
 })
 
-it('the pages of any range have the rows that a filter finds', () => {
+it('the pages of any range have the rows that a filter finds', async () => {
   type Values = ReadonlyArray<number | null>
   const compare = (a: Values, b: Values): number => b.reduce((order: number, value, i) => order || (a[i] ?? -1) - (value ?? -1), 0)
   const value = (freq: number) => fc.option(fc.nat(3), { freq })
@@ -127,7 +127,7 @@ it('the pages of any range have the rows that a filter finds', () => {
     .constantFrom(2, 200)
     .chain((freq) => fc.array(fc.tuple(fc.nat(5), value(freq), value(freq)), { maxLength: 400, size: 'max' }))
   const search = fc.record({ from: maybe(bound), to: maybe(bound), limit: maybe(fc.integer({ min: 1, max: 40 })), reverse: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(tuples, fc.array(search, { minLength: 10 }), (all, searches) => {
       // Long keys give the tree three levels. The key `b` looks like a null in an entry.
       const keyed = all.map((values, i) => ({ key: i === 0 ? 'b' : `k${1_000 + i}`.padEnd(150), values }))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { current, Immer, isDraft, produce } from 'immer'
 import { draftRow } from '../../../src/store/table/rowDraft.js'
 

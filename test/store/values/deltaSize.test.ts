@@ -27,9 +27,9 @@ const lists = fc.tuple(kinds, fc.nat(), fc.integer({ min: 1, max: 2_000 })).map(
   return Array.from({ length }, (_, at) => itemOf(random(), at))
 })
 
-it('few edits of a list make a small delta, also if its items repeat', () => {
+it('few edits of a list make a small delta, also if its items repeat', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(1), fc.array(fc.nat(), { maxLength: 1 })), { minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(lists, edits, (before, splices) => {
       const after = [...before]
       for (const [at, removed, copied] of splices)
@@ -39,13 +39,13 @@ it('few edits of a list make a small delta, also if its items repeat', () => {
   )
 })
 
-it('any edit makes a delta of at most twice the new value, and a kilobyte', () => {
+it('any edit makes a delta of at most twice the new value, and a kilobyte', async () => {
   const shapes = fc.constantFrom<(list: unknown[]) => unknown>(
     (list) => list,
     (list) => Object.fromEntries(list.map((item, i) => [`k${i}`, item])),
     (list) => ({ hall: { rows: list.map((item) => [item, item]) } }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, lists, lists, (shape, before, after) => {
       expect(loggedLength(shape(before), shape(after))).toBeLessThan(2 * JSON.stringify(shape(after)).length + 1_300)
     }),
@@ -76,9 +76,9 @@ const texts = fc.tuple(words, fc.nat()).map(([wordOf, seed]) => {
 })
 const leaves = fc.constantFrom<(text: string) => unknown>(String, encodeUtf8, (text) => Buffer.from(text))
 
-it('few edits of a long text or of bytes make a small delta, however far apart they are', () => {
+it('few edits of a long text or of bytes make a small delta, however far apart they are', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(400), fc.string()), { minLength: 2, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(leaves, texts, edits, (leafOf, before, splices) => {
       const after = splices.reduce(
         (text, [at, removed, added]) => text.slice(0, at % text.length) + added + text.slice((at % text.length) + removed),
@@ -89,8 +89,8 @@ it('few edits of a long text or of bytes make a small delta, however far apart t
   )
 })
 
-it('any other text makes a delta of about its own size at most', () => {
-  fc.assert(
+it('any other text makes a delta of about its own size at most', async () => {
+  await fc.assert(
     fc.property(leaves, texts, texts, (leafOf, before, after) => {
       expect(loggedLength(leafOf(before), leafOf(after))).toBeLessThan(stateToJson(leafOf(after)).length + 100)
     }),

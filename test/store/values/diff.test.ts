@@ -23,8 +23,8 @@ const sameItems = fc
   .array(value, { minLength: 1, maxLength: 20 })
   .chain((items) => fc.tuple(fc.shuffledSubarray(items), fc.subarray(items)))
 
-it('patches give exactly the next value, with the order of its keys, here and with the immer of older pages', () => {
-  fc.assert(
+it('patches give exactly the next value, with the order of its keys, here and with the immer of older pages', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.tuple(value, value), sameItems), ([before, after]) => {
       const state = freeze({ slice: before }, true)
       const patches = fromJson(stateToJson(diff(before, after, ['slice']))) as Patch[]

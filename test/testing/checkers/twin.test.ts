@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { InvariantViolation } from '../../../src/raft/error.js'
 import { step } from '../../../src/raft/step.js'
 import { Checks } from '../../../streams/testing/checkers/checker.js'
@@ -32,8 +32,8 @@ const judged = (moves: Parameters<typeof play>[1], broken: (real: StepFunction) 
 }
 
 describe('the checks and their slow twin', () => {
-  it('find nothing in a correct cluster', () => {
-    fc.assert(
+  it('find nothing in a correct cluster', async () => {
+    await fc.assert(
       fc.property(schedule, (moves) => {
         expect(judged(moves, (real) => real)).toEqual({ fast: null, slow: null })
       }),
@@ -62,9 +62,9 @@ describe('the checks and their slow twin', () => {
       ),
   }
 
-  it.each(Object.keys(mistakes))('both detect one that %s', (mistake) => {
+  it.each(Object.keys(mistakes))('both detect one that %s', async (mistake) => {
     const found = { fast: 0, slow: 0 }
-    for (const moves of fc.sample(schedule, { numRuns: 120, seed: 7 })) {
+    for (const moves of await fc.sample(schedule, { numRuns: 120, seed: 7 })) {
       const { fast, slow } = judged(moves, mistakes[mistake]!)
       if (fast !== null) found.fast++
       if (slow !== null) found.slow++

@@ -1,12 +1,21 @@
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync, StatementSync } from 'node:sqlite'
 import { it } from '@jest/globals'
 import { sqlite, type Sql } from '../../../examples/sqlite/sqlite.js'
 import { stateMachineConformance, type StateMachineTrial } from '../../../streams/testing.js'
 
 const folder = () => fs.mkdtempSync(join(tmpdir(), 'rxraft-sqlite-'))
-const writes = ['writeSync', 'write', 'ftruncateSync', 'unlinkSync'] as const
+/** SQLite writes in native code, so a crash comes before each call of it, and before each write of Node. */
+const writes: ReadonlyArray<readonly [owner: object, name: string]> = [
+  [DatabaseSync.prototype, 'exec'],
+  [DatabaseSync.prototype, 'close'],
+  [StatementSync.prototype, 'run'],
+  [StatementSync.prototype, 'all'],
+  [fs, 'write'],
+  [fs, 'fsync'],
+]
 
 const make = (): StateMachineTrial<Sql> => {
   const folders = [folder()]
@@ -14,7 +23,7 @@ const make = (): StateMachineTrial<Sql> => {
   return {
     machine: sqlite(file),
     atEachWrite: (crash) => {
-      const former = writes.map((name) => [name, fs[name]] as const)
+      const former = writes.map(([owner, name]) => ({ owner, name, write: Reflect.get(owner, name) as (...args: unknown[]) => unknown }))
       let isWatching = true
       const copy = (): void => {
         if (!isWatching) return
@@ -24,18 +33,16 @@ const make = (): StateMachineTrial<Sql> => {
         crash(sqlite(join(folders.at(-1)!, 'db')))
         isWatching = true
       }
-      for (const [name, write] of former) {
-        Object.assign(fs, {
-          [name]: (...args: ReadonlyArray<unknown>) => {
-            copy()
-            return (write as (...args: ReadonlyArray<unknown>) => unknown)(...args)
-          },
+      for (const { owner, name, write } of former) {
+        Reflect.set(owner, name, function (this: unknown, ...args: unknown[]) {
+          copy()
+          return write.apply(this, args)
         })
       }
       return () => {
         // A module that Node has loaded meanwhile, as that of `cpSync`, keeps our functions for all later test files.
         isWatching = false
-        Object.assign(fs, Object.fromEntries(former))
+        for (const { owner, name, write } of former) Reflect.set(owner, name, write)
       }
     },
     end: () => Promise.all(folders.map((each) => fs.promises.rm(each, { recursive: true }))),

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { afterAll, afterEach, describe, expect, it, jest } from '@jest/globals'
 import { from, type Observable, Subscription } from 'rxjs'
 import { type Answer, type Sql, sqlite } from '../../../examples/sqlite/sqlite.js'
@@ -35,7 +36,8 @@ describe('the SQLite example', () => {
     ['INSERT OR FAIL INTO users VALUES (5), (1)'],
     ['CREATE TABLE notes (user REFERENCES users (id) DEFERRABLE INITIALLY DEFERRED)', 'INSERT INTO notes VALUES (7)'],
     ["CREATE TRIGGER keep BEFORE DELETE ON users BEGIN SELECT RAISE(ROLLBACK, 'users stay'); END", 'DELETE FROM users'],
-    ["CREATE TRIGGER keep BEFORE DELETE ON users BEGIN SELECT RAISE(ABORT, 'disk I/O error'); END"],
+    ["CREATE TRIGGER keep BEFORE DELETE ON users BEGIN SELECT RAISE(ABORT, 'disk I/O error'); END", 'DELETE FROM users'],
+    ['CREATE TABLE notes (id INTEGER PRIMARY KEY AUTOINCREMENT)'],
     ['/* a comment */ COMMIT'],
     ['PRAGMA query_only = 1'],
     ["ATTACH ':memory:' AS other"],
@@ -66,12 +68,17 @@ describe('the SQLite example', () => {
     ])
   })
 
+  it('keeps whole numbers whole, as values and as results of dates', () => {
+    const sql = "SELECT ? || '' AS one, ? AS half, ? AS yes, unixepoch('1970-01-01 00:01:30') / 60 AS minutes"
+    expect(database().run({ sql, values: [1, 0.5, true] })).toEqual([{ rows: [{ one: '1', half: 0.5, yes: 1, minutes: 1 }] }])
+  })
+
   it('stops at a full disk, where another server applies the command', () => {
+    const exec = jest.spyOn(DatabaseSync.prototype, 'exec')
     const { run, isAtEnd } = database()
-    jest.spyOn(fs, 'writeSync').mockImplementationOnce(() => {
-      throw new Error('ENOSPC')
-    })
-    expect(() => run('INSERT INTO users VALUES (2)')).toThrow('disk I/O error')
+    const db = exec.mock.contexts[0] as DatabaseSync
+    db.exec('PRAGMA max_page_count = 1') // The file cannot grow any more.
+    expect(() => run('CREATE TABLE notes (text)')).toThrow('database or disk is full')
     expect(isAtEnd()).toBe(false)
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   checkLinearizability,
   keyValueModel,
@@ -24,8 +24,8 @@ const operationOf = (client: string, call: number, end: number | null, input: Ke
   end === null ? { client, key: 'x', call, return: null, input } : { client, key: 'x', call, return: end, input, output }
 
 describe('checkLinearizability, against every order', () => {
-  it('accepts the histories of a correct store', () => {
-    fc.assert(
+  it('accepts the histories of a correct store', async () => {
+    await fc.assert(
       fc.property(legal(60, ['x', 'y'], 3), (history) => {
         expect(verdictOf(history)._tag).toBe('Legal')
       }),
@@ -33,9 +33,9 @@ describe('checkLinearizability, against every order', () => {
     )
   })
 
-  it('agrees with its slow twin on random histories', () => {
+  it('agrees with its slow twin on random histories', async () => {
     const met = { legal: 0, illegal: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(mutated(7), (history) => {
         const expected = isLegal(history)
         met[expected ? 'legal' : 'illegal']++
@@ -46,7 +46,7 @@ describe('checkLinearizability, against every order', () => {
     expect(Math.min(met.legal, met.illegal)).toBeGreaterThan(150)
   })
 
-  it('agrees with it if hardly any outcome is known', () => {
+  it('agrees with it if hardly any outcome is known', async () => {
     const forgetful = fc.tuple(mutated(7), fc.array(fc.boolean(), { minLength: 7, maxLength: 7 })).map(([history, forget]) =>
       history.map((operation, i): KvOperation => {
         if (operation.input._tag === 'Get' || !forget[i]!) return operation
@@ -54,7 +54,7 @@ describe('checkLinearizability, against every order', () => {
         return { ...asked, return: null }
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(forgetful, (history) => {
         expect(verdictOf(history)._tag).toBe(isLegal(history) ? 'Legal' : 'Illegal')
       }),
@@ -62,8 +62,8 @@ describe('checkLinearizability, against every order', () => {
     )
   })
 
-  it('shows a small illegal part of an illegal history, from which nothing can be removed', () => {
-    fc.assert(
+  it('shows a small illegal part of an illegal history, from which nothing can be removed', async () => {
+    await fc.assert(
       fc.property(mutated(7), (history) => {
         fc.pre(!isLegal(history))
         const part = illegalIn(history).history

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId } from '../../../src/raft/ids.js'
 import { Groups } from '../../../streams/testing/playground/groups.js'
 import { Playing } from '../../../streams/testing/playground/playing.js'
@@ -54,8 +54,8 @@ const script = fc.record({
 })
 
 describe('a script of the playground as text', () => {
-  it('is read as it was written, from a link and from a file', () => {
-    fc.assert(
+  it('is read as it was written, from a link and from a file', async () => {
+    await fc.assert(
       fc.property(script, (script) => {
         expect(scriptOf(`https://example.org/playground/#${textOf(script)}`)).toEqual(either.right(script))
         expect(scriptOf(`${textOf(script, '\n')}\n`)).toEqual(either.right(script))
@@ -96,10 +96,10 @@ describe('a script of the playground as text', () => {
     expect(scriptOf(text)).toMatchObject({ left: { name: 'InvalidOption', message: expect.stringContaining(message) } })
   })
 
-  it('is read without a throw, whatever it is', () => {
+  it('is read without a throw, whatever it is', async () => {
     const parts = fc.constantFrom('seed', '=', '&', '#', '.', '1200', 'crash', 'n1', '-', '\n', '__proto__', 'constructor', '%', 'é')
     const nearly = fc.array(parts).map((parts) => parts.join(''))
-    fc.assert(fc.property(fc.oneof(fc.string({ unit: 'binary' }), nearly), (text) => expect(scriptOf(text)).toHaveProperty('_tag')))
+    await fc.assert(fc.property(fc.oneof(fc.string({ unit: 'binary' }), nearly), (text) => expect(scriptOf(text)).toHaveProperty('_tag')))
   })
 })
 
@@ -211,11 +211,11 @@ describe('a run of the playground', () => {
     expect(asked.length).toBeGreaterThan(0)
   })
 
-  it('breaks no property of Raft, whatever is done', () => {
+  it('breaks no property of Raft, whatever is done', async () => {
     const soon = fc
       .array(action, { maxLength: 12 })
       .map((actions) => actions.map((action) => ({ ...action, atMs: action.atMs % 2_000 })).sort((a, b) => a.atMs - b.atMs))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), soon, (seed, actions) => {
         const playing = new Playing({ ...defaultScript, seed, untilMs: 2_500, actions })
         playing.runUntil(2_500)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeId } from '../../../src/raft/ids.js'
 import { Playing } from '../../../streams/testing/playground/playing.js'
 import { scenarioOf } from '../../../streams/testing/playground/scenario.js'
@@ -79,7 +79,7 @@ describe('a run of the playground, saved as a scenario', () => {
     `)
   })
 
-  it('does the same whatever was done, if only one thing was done in a millisecond', () => {
+  it('does the same whatever was done, if only one thing was done in a millisecond', async () => {
     const details: Partial<Record<Deed, string>> = { slow: '40', propose: 'x' }
     const action = fc
       .record({
@@ -91,7 +91,7 @@ describe('a run of the playground, saved as a scenario', () => {
     const actions = fc
       .uniqueArray(action, { maxLength: 8, selector: ({ atMs }) => atMs })
       .map((actions) => actions.sort((a, b) => a.atMs - b.atMs))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), actions, (seed, actions) => {
         const script = { ...defaultScript, seed, untilMs: 1_300, actions }
         expectTheSame(script, savedAs(script))

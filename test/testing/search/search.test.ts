@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { InvariantViolation } from '../../../src/raft/error.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -108,9 +108,9 @@ describe('the parts that the search leaves out', () => {
     expect(all.states / one.states).toBeLessThanOrEqual(6)
   })
 
-  it('nothing important: a whole cluster can follow every path of the search, and reaches the same state', () => {
+  it('nothing important: a whole cluster can follow every path of the search, and reaches the same state', async () => {
     const violation = new InvariantViolation('none', 'the end')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.boolean(), fc.array(fc.nat(), { minLength: 40, maxLength: 40 }), (longTurns, choices) => {
         const options = exploring({ servers: 3, terms: 2, entries: 2, changes: 1, heartbeats: 2 }, { longTurns })
         const successors = new Successors(options)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { settle } from '../../../streams/testing/settle.js'
@@ -34,8 +34,8 @@ const changingRun = runOf(
 )
 
 describe('the trace of any run', () => {
-  it('is one that Figure 2 allows', () => {
-    fc.assert(
+  it('is one that Figure 2 allows', async () => {
+    await fc.assert(
       fc.property(run, (lines) => {
         expect(acceptsTrace(lines)).toEqual({ _tag: 'Accepted', lines: lines.length })
       }),
@@ -43,8 +43,8 @@ describe('the trace of any run', () => {
     )
   })
 
-  it('also while members come and go, and followers forward proposals', () => {
-    fc.assert(
+  it('also while members come and go, and followers forward proposals', async () => {
+    await fc.assert(
       fc.property(changingRun, (lines) => {
         expect(acceptsTrace(lines)).toEqual({ _tag: 'Accepted', lines: lines.length })
       }),
@@ -219,11 +219,11 @@ describe('the checker is independent of what it checks', () => {
   })
 })
 
-describe('a trace with one wrong line is rejected, and the line named', () => {
-  const runs = [...fc.sample(changingRun, { numRuns: 8, seed: 1 }), ...fc.sample(run, { numRuns: 40, seed: 1 })]
+const honestRuns = [...(await fc.sample(changingRun, { numRuns: 8, seed: 1 })), ...(await fc.sample(run, { numRuns: 40, seed: 1 }))]
 
+describe('a trace with one wrong line is rejected, and the line named', () => {
   it.each(Object.entries(lies).map(([name, lie]) => ({ name, lie })))('$name', ({ lie }) => {
-    const falsified = runs.flatMap((lines) => {
+    const falsified = honestRuns.flatMap((lines) => {
       const places = lines.flatMap((line, i) => (lie(line, i) === null ? [] : [i]))
       const at = places[Math.floor(places.length / 2)]
       return at === undefined ? [] : [{ lines, at }]

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync } from 'node:fs'
 import type { TraceLine } from '../../../streams/testing/trace/line.js'
 import { mend, play, schedule, settings } from '../../raft/schedule.js'
@@ -21,10 +21,10 @@ describe('docs/inside/traces.md', () => {
     expect(again._tag).toBe('Same')
   })
 
-  it('has a row for every action in any trace, and for no other but the network’s and the lag’s', () => {
+  it('has a row for every action in any trace, and for no other but the network’s and the lag’s', async () => {
     const rows = [...page.matchAll(/^\| `((?:rxraft\/)?[A-Z]\w+)` \|/gm)].map(([, action]) => action)
     const seen = new Set<string>()
-    for (const [given, moves] of fc.sample(fc.tuple(settings, schedule), { numRuns: 40, seed: 1 })) {
+    for (const [given, moves] of await fc.sample(fc.tuple(settings, schedule), { numRuns: 40, seed: 1 })) {
       const { cluster, lines: played } = tracedCluster(3, { ...given, maxSnapshotChunkBytes: 1 })
       play(cluster, moves)
       mend(cluster)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { firstValueFrom, from, merge, toArray } from 'rxjs'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Inspection } from '../../../streams/raft/loop/run.js'
@@ -30,8 +30,8 @@ const read = (text: string): ReadonlyArray<TraceLine> => {
 }
 
 describe('NDJSON', () => {
-  it('holds a trace: reading gives the written lines', () => {
-    fc.assert(
+  it('holds a trace: reading gives the written lines', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(1, 3), settings, schedule, (size, given, moves) => {
         const { cluster, lines } = tracedCluster(size, given)
         play(cluster, moves)
@@ -64,8 +64,8 @@ describe('NDJSON', () => {
 })
 
 describe('replay', () => {
-  it('gives every server of any run the same states again, with its crashes', () => {
-    fc.assert(
+  it('gives every server of any run the same states again, with its crashes', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(1, 2, 3, 5), settings, schedule, (size, given, moves) => {
         const { cluster, lines } = tracedCluster(size, given)
         play(cluster, moves)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { of } from 'rxjs'
 import { defaultSettings } from '../../../src/raft/settings.js'
 import type { Raft } from '../../../streams/raft/server/createRaft.js'
@@ -93,8 +93,8 @@ const saw = (recordings: Recordings): ReadonlySet<string> => new Set(recordings.
 const clusters = fc.constantFrom(['n1'], ['n1', 'n2', 'n3'], ['constructor', '1', 'a.b-c_d'])
 
 describe('the recording of a real server', () => {
-  it('can be read back, and replays', () => {
-    fc.assert(
+  it('can be read back, and replays', async () => {
+    await fc.assert(
       fc.property(clusters, fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (ids, drawn, everyEntries) => {
         const recordings = raftRun(ids, drawn, everyEntries)
         expect(recordings).toHaveLength(ids.length + 1)
@@ -104,8 +104,8 @@ describe('the recording of a real server', () => {
     )
   })
 
-  it('of the key/value store too', () => {
-    fc.assert(
+  it('of the key/value store too', async () => {
+    await fc.assert(
       fc.property(fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (drawn, everyEntries) => {
         const recordings = kvRun(drawn, everyEntries)
         expect(recordings).toHaveLength(4)

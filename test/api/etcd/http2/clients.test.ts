@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { once } from 'node:events'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer, type Server } from 'node:net'
@@ -52,7 +52,7 @@ it('is understood, whatever it says', async () => {
   const name = fc.stringMatching(/^x-[a-z0-9]{1,20}$/u)
   const value = fc.stringMatching(/^[!-~]([ -~]{0,60}[!-~])?$/u)
   await fc.assert(
-    fc.asyncProperty(fc.dictionary(name, value, { maxKeys: 8 }), async (headers) => {
+    fc.property(fc.dictionary(name, value, { maxKeys: 8 }), async (headers) => {
       await asked(Buffer.of(1), headers)
       expect(seen).toMatchObject(headers)
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { InvariantViolation } from '../../../../src/raft/error.js'
 import { type checkedStep, invariants } from '../../../../src/raft/invariants.js'
 import { members } from '../../../../src/raft/state/configuration.js'
@@ -26,9 +26,11 @@ const askingFirst = { preVote: true, electionTimeoutMs: { min: 0, max: 0 } }
 const ofSchedule = (name: string, moves: typeof schedule, bounds: typeof settings, hangs: boolean): Scenario => ({
   name,
   checks: ['invariants', 'properties', 'trace', 'liveness'],
-  run: (seed) => {
+  run: async (seed) => {
     const variant = [{}, { forwardProposals: true }, { fastReads: true, tolerateSlowness: true }, askingFirst][seed % 4]
-    const [[size, given, played]] = fc.sample(history(moves, bounds), { numRuns: 1, seed: spread(seed) }) as [[number, object, never[]]]
+    const [[size, given, played]] = (await fc.sample(history(moves, bounds), { numRuns: 1, seed: spread(seed) })) as [
+      [number, object, never[]],
+    ]
     const { say, violations } = findings()
     const next = traceChecker()
     let traced = true

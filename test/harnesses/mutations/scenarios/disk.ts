@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from 'node:assert'
 import { aHistory, seededRandom, type History, Lives } from '../../../raft/storage/lives.js'
 import { tagOf } from '../../../raft/storage/use.js'
@@ -24,7 +24,7 @@ export const disk: Scenario = {
   name: 'disk',
   checks: ['reopened', 'kept', 'decay'],
   run: async (seed) => {
-    const [{ script, segmentBytes, fates }] = fc.sample(history, { numRuns: 1, seed: spread(seed) }) as [History]
+    const [{ script, segmentBytes, fates }] = (await fc.sample(history, { numRuns: 1, seed: spread(seed) })) as [History]
     const { say, violations } = findings()
     try {
       const lives = await Lives.of(script, { segmentBytes, dsync: seed % 2 === 1 })

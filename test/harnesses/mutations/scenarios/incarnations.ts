@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { BehaviorSubject, lastValueFrom, Subject } from 'rxjs'
 import { type Configuration, votersOnly, withIncarnations } from '../../../../src/raft/state/configuration.js'
@@ -57,7 +57,7 @@ export const incarnations: Scenario = {
   name: 'incarnations',
   checks: ['let in', 'turned away', 'counted'],
   run: async (seed) => {
-    const [moves = []] = fc.sample(history, { numRuns: 1, seed: spread(seed) })
+    const [moves = []] = await fc.sample(history, { numRuns: 1, seed: spread(seed) })
     const { say, violations } = findings()
     const disks = new Map<Id, ForgetfulDisk[]>(ids.map((id) => [id, []]))
     const running = new Map<Id, Running>()

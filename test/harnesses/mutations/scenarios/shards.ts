@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
@@ -20,9 +20,9 @@ import { findings, type Scenario, spread } from './scenario.js'
 export const shards: Scenario = {
   name: 'shards',
   checks: [...checks, 'refusal'],
-  run: (seed) => {
+  run: async (seed) => {
     const { say, violations } = findings()
-    const [model] = fc.sample(aRun, { numRuns: 1, seed: spread(seed) })
+    const [model] = await fc.sample(aRun, { numRuns: 1, seed: spread(seed) })
     for (const [check, why] of model!.broken) say(check, why)
     const answers = refusedOnce()
     if (answers.join() !== 'Registered,GivenUp,WrongShard,Written') say('refusal', `the answers are ${answers.join(', ')}`)

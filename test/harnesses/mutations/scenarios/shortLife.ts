@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError } from 'node:assert'
 import { seededRandom, Lives } from '../../../raft/storage/lives.js'
 import { aScript, manySnapshots } from '../../../raft/storage/scripts.js'
@@ -17,7 +17,7 @@ export const shortLife: Scenario = {
   checks: ['read after a snapshot', 'marked durable'],
   run: async (seed) => {
     const { say, violations } = findings()
-    const [script] = fc.sample(aScript(6, 6, manySnapshots), { numRuns: 1, seed: spread(seed) })
+    const [script] = await fc.sample(aScript(6, 6, manySnapshots), { numRuns: 1, seed: spread(seed) })
     const random = seededRandom(seed)
     const lives = await Lives.of(script!, { segmentBytes: seed % 2 === 0 ? 1 : 900 })
     try {

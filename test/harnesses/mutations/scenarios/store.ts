@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import {
   anonymous,
@@ -43,8 +43,8 @@ const elsewhere = historyId('0123456789abcdef')
 export const store: Scenario = {
   name: 'store',
   checks: ['store'],
-  run: (seed) => {
-    const [steps = []] = fc.sample(log, { numRuns: 1, seed: spread(seed) })
+  run: async (seed) => {
+    const [steps = []] = await fc.sample(log, { numRuns: 1, seed: spread(seed) })
     const { say, violations } = findings()
     const sessions = [1_000_000]
     const entries: Uint8Array[] = []

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { from, NEVER, Subject, throwError } from 'rxjs'
 import { type Incarnation, messageSeq, nodeId, term } from '../../../../src/raft/ids.js'
 import type { Message } from '../../../../src/raft/messages.js'
@@ -108,16 +108,16 @@ describe('faults', () => {
     return { heard, stats: network.stats }
   }
 
-  it('the same seed gives the same run', () => {
-    fc.assert(
+  it('the same seed gives the same run', async () => {
+    await fc.assert(
       fc.property(options, script, (given, steps) => {
         expect(run(given, steps)).toEqual(run(given, steps))
       }),
     )
   })
 
-  it('every message that was sent is accounted for', () => {
-    fc.assert(
+  it('every message that was sent is accounted for', async () => {
+    await fc.assert(
       fc.property(options, script, (given, steps) => {
         const { heard, stats } = run(given, steps)
         expect(stats.delivered).toBe(heard.length)
@@ -128,8 +128,8 @@ describe('faults', () => {
     )
   })
 
-  it('without reordering, the messages between two servers stay in order', () => {
-    fc.assert(
+  it('without reordering, the messages between two servers stay in order', async () => {
+    await fc.assert(
       fc.property(options, script, (given, steps) => {
         const { heard } = run({ ...given, reordering: 0 }, steps)
         for (const a of ids) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FrameReader, frameHeaderBytes, frameOf } from '../../../../streams/raft/network/tcp/frame.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
@@ -25,8 +25,8 @@ describe('frames', () => {
     expect(hex(frameOf(5, Uint8Array.of(0xab, 0xcd)))).toBe('03000000' + '05' + 'abcd')
   })
 
-  it('are found in chunks of any size', () => {
-    fc.assert(
+  it('are found in chunks of any size', async () => {
+    await fc.assert(
       fc.property(fc.array(frame, { maxLength: 8 }), fc.array(fc.integer({ min: 1, max: 150 }), { minLength: 1 }), (frames, cuts) => {
         const bytes = Buffer.concat(frames.map(([type, payload]) => frameOf(type, payload)))
         const chunks: Uint8Array[] = []

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { either } from 'fp-ts'
 import { runsOlderRelease } from '../../../../src/raft/state/version.js'
 import { BehaviorSubject } from 'rxjs'
@@ -111,8 +111,8 @@ describe('a greeting', () => {
     expect(versionsOf({ rxraft: 5, oldest: 3 })).toEqual({ min: 3, max: 5 })
   })
 
-  it('of any bytes never throws', () => {
-    fc.assert(
+  it('of any bytes never throws', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 300 }),

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { type AddressInfo, connect as connectPlain } from 'node:net'
+import { type AddressInfo, connect as connectPlain, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type ConnectionOptions, connect, createServer, type TLSSocket } from 'node:tls'
 import { BehaviorSubject } from 'rxjs'
@@ -57,7 +57,7 @@ describe('servers with certificates of one authority', () => {
 })
 
 describe('a caller', () => {
-  const sayAll = (socket: TLSSocket): void => void socket.write(Buffer.concat([hello(), messageFrame(vote('n2', 'n1', 1))]))
+  const sayAll = (socket: Socket): void => void socket.write(Buffer.concat([hello(), messageFrame(vote('n2', 'n1', 1))]))
 
   it('with a certificate that names it is heard', async () => {
     const n1 = await n1Alone()
@@ -93,7 +93,7 @@ describe('a caller', () => {
     const n1 = await n1Alone()
     const socket = callAt(n1.address)
     const caller = raw(socket)
-    sayAll(socket as TLSSocket)
+    sayAll(socket)
     await caller.closed
     expect(await n1.event('Rejected')).toMatchObject({ kind: 'handshake', reason: expect.stringMatching(/^it does not speak TLS 1.3 \(/) })
     expect(messagesOf(n1)).toEqual([])

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry } from '../../../../src/raft/state/entry.js'
 import { term } from '../../../../src/raft/ids.js'
 import { entriesByteLength, entryHeaderBytes, readEntries, writeEntries } from '../../../../streams/raft/wire/entries.js'
@@ -37,8 +37,8 @@ describe('entries as bytes', () => {
     expect(Buffer.from(packed([entry])).toString('hex')).toBe('02010203040506' + '02000000' + 'aabb')
   })
 
-  it('are those of the slow twin, and can be read back', () => {
-    fc.assert(
+  it('are those of the slow twin, and can be read back', async () => {
+    await fc.assert(
       fc.property(fc.array(anEntry, { maxLength: 20 }), (entries) => {
         const bytes = packed(entries)
         expect(bytes).toEqual(slowly(entries))
@@ -47,8 +47,8 @@ describe('entries as bytes', () => {
     )
   })
 
-  it('are written after earlier bytes, and change nothing else', () => {
-    fc.assert(
+  it('are written after earlier bytes, and change nothing else', async () => {
+    await fc.assert(
       fc.property(fc.array(anEntry, { maxLength: 5 }), fc.nat(20), (entries, offset) => {
         const length = entriesByteLength(entries)
         const target = new Uint8Array(offset + length + 3).fill(0xee)
@@ -64,8 +64,8 @@ describe('entries as bytes', () => {
     expect(readEntries(bytes)?.[0]?.command.buffer).toBe(bytes.buffer)
   })
 
-  it('that end within an entry are refused', () => {
-    fc.assert(
+  it('that end within an entry are refused', async () => {
+    await fc.assert(
       fc.property(fc.array(anEntry, { minLength: 1, maxLength: 4 }), (entries) => {
         const bytes = packed(entries)
         const between = new Set(entries.map((_, i) => entriesByteLength(entries.slice(0, i))))

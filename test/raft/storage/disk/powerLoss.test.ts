@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { lastValueFrom } from 'rxjs'
 import { bootstrap } from '../../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../../streams/raft/storage/disk/diskStorage.js'
@@ -12,7 +12,7 @@ import { command, configuration, hardState, incarnation, opened, persist, plain,
 
 /** Use more for a release: RUNS=5000. */
 const numRuns = Number(process.env['RUNS'] ?? 100)
-const [sample] = fc.sample(
+const [sample] = await fc.sample(
   aScript(8).filter((script) => {
     const writes = script.flat()
     return writes.length > 14 && writes.filter(({ write: { snapshot } }) => snapshot !== null).length > 3
@@ -53,7 +53,7 @@ describe('every acknowledged write is there, and at most one more', () => {
 
   it('through any history of kills, losses of power, failed syncs and full disks', async () => {
     await fc.assert(
-      fc.asyncProperty(aHistory, fc.boolean(), async ({ script, segmentBytes, fates }, dsync) => {
+      fc.property(aHistory, fc.boolean(), async ({ script, segmentBytes, fates }, dsync) => {
         const lives = await Lives.of(script, { segmentBytes, dsync })
         for (const fate of fates) await lives.suffer(fate)
         await lives.finish()

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   findLaterWrite,
   originOf,
@@ -20,7 +20,7 @@ const record = (payload: Uint8Array, { kind = 'entries' as RecordKind, write = 7
 const payload = fc.uint8Array({ maxLength: 60 })
 
 describe('a record', () => {
-  it('reads as it was written, at any place', () => {
+  it('reads as it was written, at any place', async () => {
     const kind = fc.constantFrom<RecordKind>(
       'segment',
       'hardState',
@@ -32,7 +32,7 @@ describe('a record', () => {
       'snapshot',
       'block',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(payload, kind, fc.nat(2 ** 40), fc.boolean(), fc.nat(50), (bytes, kind, write, last, at) => {
         const file = Buffer.concat([Buffer.alloc(at, 0xee), record(bytes, { kind, write, last, at })])
         const read = readRecord(file, at, origin)
@@ -41,8 +41,8 @@ describe('a record', () => {
     )
   })
 
-  it('with any flipped bit is refused', () => {
-    fc.assert(
+  it('with any flipped bit is refused', async () => {
+    await fc.assert(
       fc.property(payload, (bytes) => {
         const good = record(bytes)
         for (let bit = 0; bit < good.length * 8; bit++) {
@@ -78,8 +78,8 @@ describe('a record', () => {
 })
 
 describe('findLaterWrite', () => {
-  it('finds a record at any byte, of a later write only', () => {
-    fc.assert(
+  it('finds a record at any byte, of a later write only', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 1, max: 20 }), (before, write) => {
         const file = Buffer.concat([before, record(Buffer.from('a'), { write, at: before.length })])
         expect(findLaterWrite(file, 0, origin, write - 1)).toBe(before.length)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { from } from 'rxjs'
@@ -118,7 +118,7 @@ describe('a snapshot on disk', () => {
       await store(disk, pointer(1, size, 1))
       const place = fc.oneof(fc.nat(size), fc.constantFrom(0, blockBytes - 1, blockBytes, blockBytes + 1, 3 * blockBytes, size))
       await fc.assert(
-        fc.asyncProperty(place, place, async (offset, maxBytes) => {
+        fc.property(place, place, async (offset, maxBytes) => {
           expect((await bytesOf(disk, 1, maxBytes, offset)).equals(whole.subarray(offset, offset + maxBytes))).toBe(true)
         }),
       )

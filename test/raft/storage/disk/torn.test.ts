@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Persist } from '../../../../src/raft/effect.js'
@@ -114,7 +114,7 @@ describe('the torn end of the last write', () => {
       const sectors = Math.ceil((end - start) / sectorBytes)
       const fate = fc.constantFrom('written', 'zero', 'garbled')
       await fc.assert(
-        fc.asyncProperty(fc.array(fate, { minLength: sectors, maxLength: sectors }), fc.boolean(), async (fates, longer) => {
+        fc.property(fc.array(fate, { minLength: sectors, maxLength: sectors }), fc.boolean(), async (fates, longer) => {
           fc.pre(fates.some((fate) => fate !== 'written'))
           const bytes = longer ? Buffer.concat([good, Buffer.alloc(700)]) : Buffer.from(good)
           fates.forEach((fate, i) => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
@@ -35,8 +35,8 @@ describe('term and vote from two places', () => {
     )
   })
 
-  it('never lead to an earlier term than either knows, and keep a vote that either knows in that term', () => {
-    fc.assert(
+  it('never lead to an earlier term than either knows, and keep a vote that either knows in that term', async () => {
+    await fc.assert(
       fc.property(wellFormed, wellFormed, (log, slot) => {
         const result = reconcile(log, false, { number: 1, hardState: slot, durable: 0 })
         if (either.isLeft(result)) return

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { EMPTY, type Observable } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { votersOnly } from '../../../../src/raft/state/configuration.js'
@@ -150,13 +150,13 @@ describe('memoryStorage', () => {
         expect(storage.stored().log.lastIndex).toBe(2)
       }))
 
-    it('a torn write leaves a random prefix of its records, which is a legal state', () => {
+    it('a torn write leaves a random prefix of its records, which is a legal state', async () => {
       const batch = [
         persist({ hardState: hardState(1), entries: [command(1, 'a'), command(1, 'b')] }),
         persist({ hardState: hardState(2, 'n2'), truncateFrom: logIndex(2), firstIndex: logIndex(2), entries: [command(2, 'c')] }),
       ]
       const prefixes = ['0  []', '1  []', '1  [a]', '1  [a b]', '2 n2 [a b]', '2 n2 [a]', '2 n2 [a c]']
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(prefixes.length - 1), (n) =>
           virtually((scheduler) => {
             const storage = memoryStorage(['n1'], { writeMs: 5, scheduler, onAbandon: 'torn', random: () => n / prefixes.length })

@@ -1,1 +1,0 @@
-export { Instrumenter } from '@stryker-mutator/instrumenter'
