@@ -6,10 +6,14 @@ import type { ServerMaker } from '../../base/http/ends.js'
 import { Connection, type ConnectionOptions } from './http2/connection.js'
 import type { Stream } from './http2/stream.js'
 
+/** The order of the client counts. `fetch` wants JSON and prefers HTTP/1.1, while a proxy for gRPC offers HTTP/2 first. */
+const firstChoice = ({ protocols }: { readonly protocols: ReadonlyArray<string> }): string | undefined =>
+  protocols.find((protocol) => protocol === 'h2' || protocol === 'http/1.1')
+
 /** Takes the connections of etcd's clients. */
 export const etcdListener: ServerMaker<Server> = {
   plain: () => createPlain({ noDelay: true }),
-  secure: (tls) => createSecure({ ...tls, noDelay: true, ALPNProtocols: ['h2', 'http/1.1'] }),
+  secure: (tls) => createSecure({ ...tls, noDelay: true, ALPNCallback: firstChoice }),
 }
 
 /** One port for both versions of HTTP: 2 is for gRPC, and 1.1 for JSON. */

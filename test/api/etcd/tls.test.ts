@@ -1,3 +1,7 @@
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { connect } from 'node:tls'
+import { promisify } from 'node:util'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { Etcd3 } from 'etcd3'
 import { BehaviorSubject, Subscription } from 'rxjs'
@@ -31,7 +35,7 @@ const started = async (credentials: HttpCredentials, etcdTls: HttpCredentials | 
   return port
 }
 
-/** The client `etcd3`, with these credentials. On Node 26 it speaks TLS only to a name, and not to an IP address. */
+/** The client `etcd3`, with these credentials. It speaks TLS only to a name, and not to an IP address. */
 const clientOf = (port: number, { ca: believed, cert, key }: Partial<Credentials>): Etcd3 => {
   const credentials = {
     rootCertificate: Buffer.from(believed ?? ''),
@@ -55,6 +59,21 @@ describe('TLS', () => {
     const port = await started(tls)
     expect(await put(port, { ca })).toMatchObject(written)
     await expect(put(port, { ca: foreign.cert })).rejects.toThrow('UNAVAILABLE')
+  })
+
+  it('answers `fetch` with JSON, although it offers HTTP/2', async () => {
+    const program = `
+      tls.setDefaultCACertificates([${JSON.stringify(ca)}])
+      fetch('https://localhost:${await started(tls)}/v3/kv/put', { method: 'POST', body: '{"key":"aw=="}' }).then((r) => r.text()).then(console.log)`
+    const { stdout } = await promisify(execFile)(process.execPath, ['--eval', program])
+    expect(JSON.parse(stdout)).toMatchObject(written)
+  })
+
+  it('gives HTTP/2 to a proxy that prefers it, because gRPC needs it', async () => {
+    const socket = connect({ host: 'localhost', port: await started(tls), ca, ALPNProtocols: ['grpc-exp', 'h2', 'http/1.1'] })
+    lifetime.add(() => socket.destroy())
+    await once(socket, 'secureConnect')
+    expect(socket.alpnProtocol).toBe('h2')
   })
 
   it('refuses clients without a certificate that the server asks for', async () => {
