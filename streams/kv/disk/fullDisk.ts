@@ -43,7 +43,7 @@ const probeBytes = 1 << 20
 const probeSpace = async (directory: string): Promise<void> => {
   const probe = probeFile(directory)
   try {
-    await writeFile(probe, Buffer.alloc(probeBytes, 1), { mode: 0o600, flush: true } as object)
+    await writeFile(probe, Buffer.alloc(probeBytes, 1), { mode: 0o600, flush: true })
   } finally {
     await rm(probe, { force: true })
   }

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type BehaviorSubject, concat, defer, firstValueFrom, ignoreElements, Observable, type Subscription, timer } from 'rxjs'
+import { type BehaviorSubject, concat, defer, firstValueFrom, ignoreElements, Observable, Subject, type Subscription, timer } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import { type Edit, isChange } from '../../../src/kv/edit.js'
 import { layoutOf } from '../../../src/kv/image.js'
@@ -27,7 +27,7 @@ import { imageOf } from './imageWriting.js'
 import type { Lifetime } from './lifetime.js'
 import { PagesFile } from './pages.js'
 import { periodMs, Readers } from './readers.js'
-import { build, checkPortable, portableOf, receive, withBeginning } from './receive.js'
+import { build, checkPortable, portableOf, receive, untilClosed, withBeginning } from './receive.js'
 import { ReceivedImage } from './receivedImage.js'
 import { mark, scrubbing } from './scrub.js'
 import { fileOf, openState, receivedFile, removeState } from './stateFiles.js'
@@ -61,11 +61,12 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private timer: Subscription | undefined
   private failure: { readonly error: unknown } | null = null
   private isClosed = false
+  private readonly closed$ = new Subject<never>()
   private readonly idle = new Idle()
   private readonly former: WrittenStore[] = []
   private closing: Subscription | undefined
   private copies = 0
-  private building: Promise<void> | undefined
+  private replacing: Promise<void> | undefined
   private lastWritten: KvStore
   private compacting: Subscription | undefined
   private scrub: Subscription | undefined
@@ -212,7 +213,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   /** Fails for a leader's snapshot of `index` that is damaged, and says why. */
   async check(snapshot: AsyncIterable<Uint8Array>, index: number): Promise<void> {
     try {
-      const { beginning, pieces } = await withBeginning(snapshot)
+      const { beginning, pieces } = await withBeginning(untilClosed(snapshot, this.closed$))
       await (layoutOf(beginning) === null ? checkPortable(pieces) : this.image.check(pieces, index))
     } catch (error) {
       const message = isDamage(error)
@@ -225,21 +226,23 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   /** A database beside the present one takes the new state. It counts as soon as it is complete. */
   replace(pieces: AsyncIterable<Uint8Array>): Observable<unknown> {
-    return defer(async () => {
-      await this.writeAll()
-      const make = await this.receive(pieces)
-      this.mustBeOpen()
-      await (this.building = this.defragmenter
-        .pause()
-        .then(() => this.takeOver(make))
-        .finally(() => this.isClosed || this.defragmenter.resume()))
-    })
+    return defer(() => (this.replacing = this.install(pieces)))
+  }
+
+  private async install(pieces: AsyncIterable<Uint8Array>): Promise<void> {
+    await this.writeAll()
+    const make = await this.receive(pieces)
+    this.mustBeOpen()
+    await this.defragmenter
+      .pause()
+      .then(() => this.takeOver(make))
+      .finally(() => this.isClosed || this.defragmenter.resume())
   }
 
   /** Gives the function that makes a database of a snapshot, whatever its form. */
   private async receive(snapshot: AsyncIterable<Uint8Array>): Promise<(number: number) => Promise<Opened>> {
     const { directory, options, readers, lifetime } = this
-    const { beginning, pieces } = await withBeginning(snapshot)
+    const { beginning, pieces } = await withBeginning(untilClosed(snapshot, this.closed$))
     const layout = layoutOf(beginning)
     if (layout !== null && layout !== blocksLayout) {
       const failed = (error: unknown): never => {
@@ -331,11 +334,12 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   async close(): Promise<void> {
     this.isClosed = true
+    this.closed$.error(new Error('it was closed'))
     this.scrub?.unsubscribe()
     this.timer?.unsubscribe()
     await this.defragmenter.pause()
-    await this.image.close()
-    await this.building?.catch(() => undefined)
+    await this.image.discard()
+    await this.replacing?.catch(() => undefined)
     this.closing?.unsubscribe()
     this.compacting?.unsubscribe()
     await this.writing?.catch(() => undefined)

@@ -1,7 +1,7 @@
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { either } from 'fp-ts'
-import { lastValueFrom } from 'rxjs'
+import { defer, firstValueFrom, lastValueFrom, merge, type Observable } from 'rxjs'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { snapshotPieces } from '../../../src/kv/snapshot.js'
 import { inFile } from '../../raft/storage/disk/largeBytes.js'
@@ -40,6 +40,19 @@ export const receive = async (pieces: AsyncIterable<Uint8Array>, path: string, u
   } finally {
     await handle.close()
   }
+}
+
+/**
+ * The same pieces, until `closed$` fails. A storage that was closed may never give its next piece, and its reader would
+ * keep a file open. Node ends the process when it collects such a `FileHandle`.
+ */
+export async function* untilClosed(all: AsyncIterable<Uint8Array>, closed$: Observable<never>): AsyncGenerator<Uint8Array, void> {
+  const rest = all[Symbol.asyncIterator]()
+  const next$ = merge(
+    closed$,
+    defer(() => rest.next()),
+  )
+  for (let next = await firstValueFrom(next$); next.done !== true; next = await firstValueFrom(next$)) yield next.value
 }
 
 /** The first of some pieces, and all of them. */

@@ -18,8 +18,6 @@ export class ReceivedImage {
   /** One call at a time has the file. */
   private last: Promise<unknown> = Promise.resolve()
   private readonly path: string
-  /** Ends the wait for the next piece. */
-  private interrupt: (reason: Error) => void = () => undefined
 
   constructor(
     private readonly directory: string,
@@ -49,26 +47,9 @@ export class ReceivedImage {
     })
   }
 
+  /** Resolves when no work has the file any more. */
   discard(): Promise<void> {
     return this.inTurn(() => this.remove())
-  }
-
-  /** Resolves when no work has the file any more. A storage that was closed may never give its next piece. */
-  close(): Promise<void> {
-    this.interrupt(new Error('it was closed'))
-    return this.discard()
-  }
-
-  private async *interruptible(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
-    for (const rest = pieces[Symbol.asyncIterator](); ;) {
-      this.mustGoOn()
-      const next = await new Promise<IteratorResult<Uint8Array, unknown>>((resolve, reject) => {
-        this.interrupt = reject
-        rest.next().then(resolve, reject)
-      })
-      if (next.done === true) return
-      yield next.value
-    }
   }
 
   private inTurn<A>(work: () => Promise<A>): Promise<A> {
@@ -85,7 +66,7 @@ export class ReceivedImage {
     this.mustGoOn()
     this.checked = null
     try {
-      await receive(this.interruptible(pieces), this.path, this.lifetime.untilSpace)
+      await receive(pieces, this.path, this.lifetime.untilSpace)
       const beginning = await this.writeHeaders()
       // The disk works meanwhile, and `promote` finds nothing left to sync.
       const work = [this.checkRows(), syncFile(this.path)] as const

@@ -63,7 +63,8 @@ export class Disk {
   }
 
   sync = (): Promise<unknown> => done(this.state.sync())
-  replace = (bytes: Uint8Array): Promise<unknown> => done(this.state.replace(inPieces(bytes)))
+  replace = (bytes: Uint8Array): Promise<unknown> => this.replaceBy(inPieces(bytes))
+  replaceBy = (pieces: AsyncIterable<Uint8Array>): Promise<unknown> => done(this.state.replace(pieces))
   check = (bytes: Uint8Array, index = 0): Promise<unknown> => done(this.images.check(inPieces(bytes), index))
   copy = () => this.state.read() as AsyncIterable<Uint8Array>
   close = (): void => this.life.unsubscribe()

@@ -228,15 +228,21 @@ it(
   timeoutMs,
 )
 
-it(
-  'closes and opens again while it waits for a piece of an image',
-  async () => {
-    const [image, follower] = [await imageOf(await diskWith(ofEachKind)), await diskWith([put('former', 'x')])]
+it.each([
+  { form: 'an image', step: 'check' },
+  { form: 'an image', step: 'install' },
+  { form: 'a portable snapshot', step: 'check' },
+  { form: 'a portable snapshot', step: 'install' },
+])(
+  'closes and opens again while it waits for a piece of $form, to $step it',
+  async ({ form, step }) => {
+    const [leader, follower] = [await diskWith(ofEachKind), await diskWith([put('former', 'x')])]
+    const snapshot = form === 'an image' ? await imageOf(leader) : encodeSnapshot(leader.store)
     async function* hanging(): AsyncGenerator<Uint8Array, void> {
-      yield image.subarray(0, 8_192)
+      yield snapshot.subarray(0, 8_192)
       await new Promise(() => setImmediate(follower.close))
     }
-    await expect(follower.images.check(hanging(), 0)).rejects.toThrow('it was closed')
+    await expect(step === 'check' ? follower.images.check(hanging(), 0) : follower.replaceBy(hanging())).rejects.toThrow('it was closed')
     await follower.open()
     expect(follower.store.keys.size).toBe(1)
   },
