@@ -1,6 +1,4 @@
-import { totalmem } from 'node:os'
-import process from 'node:process'
-import { oldSpaceHere } from '../../streams/store/serve/heapLimit.js'
+import { oldSpaceHere, totalMemoryHere } from '../../streams/store/serve/heapLimit.js'
 
 /** The bytes that a process may take. */
 export interface Memory {
@@ -10,11 +8,7 @@ export interface Memory {
   readonly total: number
 }
 
-export const memoryHere = (): Memory => ({
-  heap: oldSpaceHere(),
-  // Without a limit it is 0 or undefined, or larger than any machine.
-  total: Math.min(totalmem(), process.constrainedMemory() || Infinity),
-})
+export const memoryHere = (): Memory => ({ heap: oldSpaceHere(), total: totalMemoryHere() })
 
 /** The part of one of several that share it. */
 export const shareOf = ({ heap, total }: Memory, count: number): Memory => ({ heap: heap / count, total: total / count })

@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals'
 import { of } from 'rxjs'
 import { firstLimits, snapshotsFor, tooLittleMemory } from '../../cli/server/firstLimits.js'
 import { shareOf } from '../../cli/server/memory.js'
-import { oldSpaceOf } from '../../streams/store/serve/heapLimit.js'
 import { memoryWarnings } from '../../cli/server/warnings.js'
 import { limitsFrom, unlimited } from '../../src/kv/limits.js'
 import { emptyStore } from '../../src/kv/store.js'
@@ -27,13 +26,6 @@ describe('the first limits of a store in memory', () => {
 
   it('do not count for a store on the disk', () => {
     expect(firstLimits(true, large)).toMatchObject({ maxLiveBytes: unlimited, maxHistoryBytes: unlimited })
-  })
-
-  it('follow the heap without its part for new objects', () => {
-    const flags = ['--max-old-space-size=500', '--max_old_space_size=96']
-    expect([oldSpaceOf(288 * MiB, flags), oldSpaceOf(4_288 * MiB, [''])]).toEqual([96 * MiB, 4_096 * MiB])
-    // A worker thread has a limit of its own.
-    expect([oldSpaceOf(224 * MiB, [''], 32), oldSpaceOf(288 * MiB, flags, 32)]).toEqual([32 * MiB, 96 * MiB])
   })
 })
 
