@@ -22,11 +22,10 @@ const textIn = (bytes: Uint8Array): string | null =>
 export const lineOf = ({ key, value }: Pick<KeyValue, 'key' | 'value'>): string | null => {
   const name = nameOf(key)
   const text = textIn(value)
-  return name === null ? null : JSON.stringify({ key: name, ...(text === null ? { base64: base64Of(value) } : { value: text }) })
+  return name === null ? null : JSON.stringify({ key: name, ...(text === null ? { base64: value.toBase64() } : { value: text }) })
 }
 
 const nameOf = (key: Key): string | null => textIn(bytesOfKey(key))
-const base64Of = (value: Uint8Array): string => Buffer.from(value).toString('base64')
 
 const Entry = t.intersection([t.type({ key: t.string }), t.union([t.type({ value: t.string }), t.type({ base64: t.string })])])
 
@@ -40,7 +39,7 @@ export const entryIn = ({ number, text }: Line): KvEntry => {
     throw new UnfitLine(`line ${number} is not {"key":"…","value":"…"}, or {"key":"…","base64":"…"}: correct it`)
   const { right } = entry
   // Node would drop or replace what it cannot read, and store the rest.
-  if ('value' in right ? /\p{Surrogate}/u.test(right.value) : !/^[\w+/-]*={0,2}$/.test(right.base64.replace(/\s/g, '')))
+  if ('value' in right ? !right.value.isWellFormed() : !/^[\w+/-]*={0,2}$/.test(right.base64.replace(/\s/g, '')))
     throw new UnfitLine(`line ${number} has ${'value' in right ? 'half of a surrogate pair' : 'a value that is not base64'}: correct it`)
   return { key: right.key, value: 'value' in right ? right.value : Buffer.from(right.base64, 'base64') }
 }

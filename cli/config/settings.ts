@@ -52,7 +52,7 @@ const endpoint = (text: string): string | null => {
 }
 
 /** Half of a surrogate pair has no UTF-8. */
-const isPrefix = (text: string): boolean => text !== '' && !/\p{Surrogate}/u.test(text) && Buffer.byteLength(text) <= maxPrefixBytes
+const isPrefix = (text: string): boolean => text !== '' && text.isWellFormed() && Buffer.byteLength(text) <= maxPrefixBytes
 
 const shardPort = (text: string): { readonly prefix: string; readonly port: number } | null => {
   const [, prefix = '', port = ''] = /^(.+)=(\d{1,5})$/.exec(text) ?? []

@@ -8,7 +8,7 @@ export interface Disposing {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Where the engine has no such symbol, compilers look for this one. */
+/** Safari has this symbol only from 27.3 on. Without it, compilers look for the registered one. */
 export const asyncDispose: typeof Symbol.asyncDispose = ((Symbol as Partial<SymbolConstructor>).asyncDispose ??
   Symbol.for('Symbol.asyncDispose')) as typeof Symbol.asyncDispose
 

@@ -18,7 +18,7 @@ const notUtf8: NotUtf8 = { _tag: 'KeyNotUtf8', message: 'A key is UTF-8 text, an
 /** The key with this text, as UTF-8. */
 export const keyOfText = (text: string): either.Either<NotUtf8, Key> => {
   if (isAscii(text)) return either.right(key(text))
-  return /\p{Surrogate}/u.test(text) ? either.left(notUtf8) : either.right(keyOfBytes(encodeUtf8(text)))
+  return text.isWellFormed() ? either.right(keyOfBytes(encodeUtf8(text))) : either.left(notUtf8)
 }
 
 /** The name of a user or of a role as the store has it. Half of a surrogate pair becomes U+FFFD. */

@@ -16,9 +16,7 @@ const missing = (names: ReadonlyArray<string>): ReadonlyArray<string> => names.f
 
 it('docs/errors.md names every class of errors that the package exports', async () => {
   const entries = readdirSync(new URL('../project/surface', import.meta.url)).map((name) => name.replace('.txt', ''))
-  // On Node 20, jest cannot link modules that are imported at the same time.
-  const modules: Record<string, unknown>[] = []
-  for (const entry of entries) modules.push((await import(`../../streams/${entry}.js`)) as Record<string, unknown>)
+  const modules = await Promise.all(entries.map((entry) => import(`../../streams/${entry}.js`) as Promise<Record<string, unknown>>))
   const classes = modules.flatMap((module) =>
     Object.entries(module).flatMap(([name, value]) => (typeof value === 'function' && value.prototype instanceof Error ? [name] : [])),
   )

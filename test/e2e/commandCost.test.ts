@@ -21,6 +21,6 @@ it('a command allocates little, and hardly more beside tables that it does not t
   }
   const one = bytesWith(1)
   const thirty = bytesWith(30)
-  expect(one).toBeLessThan(34_000) // 31,100 on Node 24
+  expect(one).toBeLessThan(34_000)
   expect((thirty - one) / 29).toBeLessThan(400) // 280
 }, 120_000)

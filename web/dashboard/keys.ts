@@ -49,14 +49,13 @@ export const readKeys = async (cursor: Cursor, authorization: HeadersInit): Prom
   }
 }
 
-const bytesIn = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))
-
-export const hexOf = (base64: string): string => [...bytesIn(base64)].map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
+export const hexOf = (base64: string): string =>
+  [...Uint8Array.fromBase64(base64)].map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
 
 /** The text in these bytes; null if they are not UTF-8. The last character may be cut off. */
 export const textOf = (base64: string, isCut = false): string | null => {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytesIn(base64), { stream: isCut })
+    return new TextDecoder('utf-8', { fatal: true }).decode(Uint8Array.fromBase64(base64), { stream: isCut })
   } catch {
     return null
   }

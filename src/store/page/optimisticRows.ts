@@ -77,9 +77,6 @@ const partOf = ({ value }: PackedResult, { at }: RowSource): unknown =>
 
 const pairsOf = ({ keys, rows }: PackedRows): ReadonlyArray<readonly [string, unknown]> => keys.map((key, i) => [key, rows[i]])
 
-/** TypeScript 5.4 lacks the name `MapIterator`. */
-type Iterated<Method extends 'entries' | 'values'> = ReturnType<RowMap[Method]>
-
 /** A selection in a result. It needs none of the code of tables. Like a table, it gives out copies of bytes. */
 export class SelectedRows extends Map<string, unknown> implements Selection<unknown> {
   constructor(
@@ -93,15 +90,15 @@ export class SelectedRows extends Map<string, unknown> implements Selection<unkn
     return forReaders(super.get(key))
   }
 
-  override *entries(): Iterated<'entries'> {
+  override *entries(): MapIterator<[string, unknown]> {
     for (const [key, row] of super.entries()) yield [key, forReaders(row)]
   }
 
-  override *values(): Iterated<'values'> {
+  override *values(): MapIterator<unknown> {
     for (const row of super.values()) yield forReaders(row)
   }
 
-  override [Symbol.iterator](): Iterated<'entries'> {
+  override [Symbol.iterator](): MapIterator<[string, unknown]> {
     return this.entries()
   }
 

@@ -1,6 +1,5 @@
 import { copyOfBytes, noteBytes } from './bytes.js'
 import { isBytes } from './plain.js'
-import { base64Of, bytesOfBase64 } from '../../base64.js'
 import { formerKey, renameKeys, withPlainKeys } from '../../escapedKeys.js'
 import { internals, isTable } from './tableInternals.js'
 import { isBuffer } from '../../platform.js'
@@ -129,7 +128,7 @@ const replacer = (isState: boolean) =>
   function (this: Readonly<Record<string, unknown>>, key: string, given: unknown): unknown {
     const own = this[key]
     if (typeof own !== 'object' || own === null || Array.isArray(own)) return given
-    if (isBytes(own)) return { [bytesKey]: base64Of(own), ...(isState && isBuffer(own) && { [bufferKey]: true }) }
+    if (isBytes(own)) return { [bytesKey]: own.toBase64(), ...(isState && isBuffer(own) && { [bufferKey]: true }) }
     const value = isTable(own) ? (given as object) : own
     const record = Object.keys(value).some((name) => name.startsWith('$')) ? renameKeys(value, escapeKey) : value
     return isState && Object.getPrototypeOf(value) === null ? { [bareKey]: true, ...record } : record
@@ -153,7 +152,7 @@ const revive = (parsed: unknown): unknown => {
 const decodeMarks = (value: object): object => {
   if (bytesKey in value) {
     noteBytes()
-    const bytes = bytesOfBase64(String(Reflect.get(value, bytesKey)))
+    const bytes = Uint8Array.fromBase64(String(Reflect.get(value, bytesKey)))
     return bufferKey in value ? copyOfBytes(bytes, true) : bytes
   }
   if (!Object.keys(value).some((name) => name.startsWith('$'))) return value

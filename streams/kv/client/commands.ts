@@ -20,7 +20,7 @@ export const keyIn = (text: string): either.Either<ClientFailure, Key> =>
 export const valueIn = (value: unknown): either.Either<ClientFailure, Uint8Array> => {
   if (isBytes(value)) return either.right(new Uint8Array(value))
   if (typeof value !== 'string') return either.left(malformed(`A value is a string or a Uint8Array, not ${kindOf(value)}: use valuesOf.`))
-  return /\p{Surrogate}/u.test(value)
+  return !value.isWellFormed()
     ? either.left(malformed('A string is stored as UTF-8, and this one has half of a surrogate pair: repair the text.'))
     : either.right(bytesOfValue(value))
 }

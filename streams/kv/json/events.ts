@@ -3,7 +3,6 @@ import * as t from 'io-ts'
 import { LeaseId, Revision } from '../../../src/kv/ids.js'
 import { type Key, keyOfBytes } from '../../../src/service/key.js'
 import { decodePiece, encodePiece } from '../../base/http/path.js'
-import { bytesOfBase64 } from '../../../src/base64.js'
 import { keyOfText } from '../text.js'
 import type { WatchedPart, WatchEvent, WatchMessage } from '../transport.js'
 
@@ -19,7 +18,7 @@ const Delete = t.intersection([WireKey, t.type({ type: t.literal('delete') })])
 const Changed = t.type({ revision: Revision, events: t.array(t.union([Put, Delete])) })
 
 const keyOf = (wire: t.TypeOf<typeof WireKey>): either.Either<unknown, Key> =>
-  'keyBase64' in wire ? either.right(keyOfBytes(bytesOfBase64(wire.keyBase64))) : keyOfText(wire.key)
+  'keyBase64' in wire ? either.right(keyOfBytes(Uint8Array.fromBase64(wire.keyBase64))) : keyOfText(wire.key)
 
 const eventOf = (event: t.TypeOf<typeof Put> | t.TypeOf<typeof Delete>): either.Either<unknown, WatchEvent> =>
   F.pipe(
@@ -27,7 +26,7 @@ const eventOf = (event: t.TypeOf<typeof Put> | t.TypeOf<typeof Delete>): either.
     either.map((key): WatchEvent => {
       if (event.type === 'delete') return { _tag: 'Delete', key }
       const { value, createRevision, modRevision, version, lease } = event
-      const kv = { key, value: bytesOfBase64(value), createRevision, modRevision, version }
+      const kv = { key, value: Uint8Array.fromBase64(value), createRevision, modRevision, version }
       return { _tag: 'Put', kv: lease === undefined ? kv : { ...kv, lease } }
     }),
   )

@@ -39,7 +39,7 @@ export const bytes: Codec<Uint8Array> = { encode: (command) => command, decode: 
 export const utf8: Codec<string> = {
   encode: (text: unknown) => {
     if (typeof text !== 'string') throw new TypeError(`The codec utf8 takes a string, not ${kindOf(text)}: use the codec json().`)
-    if (/\p{Surrogate}/u.test(text)) throw new TypeError('The text has half a surrogate pair: use toWellFormed(), or the codec json().')
+    if (!text.isWellFormed()) throw new TypeError('The text has half a surrogate pair: use toWellFormed(), or the codec json().')
     return encodeUtf8(text)
   },
   decode: (command) => decodeUtf8(command),

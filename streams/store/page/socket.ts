@@ -31,7 +31,7 @@ export const textsFrom = (connect: () => PageSocket, onOpen: () => void, outgoin
     subscriber.add(outgoing$.subscribe((text) => socket.send(text)))
     socket.addEventListener('open', () => subscriber.closed || onOpen())
     socket.addEventListener('message', ({ data }) => subscriber.next(String(data)))
-    socket.addEventListener('error', () => cut(abnormalClosure)) // In Node 22, no `close` may follow.
+    socket.addEventListener('error', () => cut(abnormalClosure)) // Not every `WebSocket` class follows it with `close`.
     socket.addEventListener('close', ({ code, reason }) => cut(code, reason))
     return () => socket.close()
   })

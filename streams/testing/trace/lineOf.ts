@@ -77,7 +77,7 @@ const lineWith = (bytesLine: BytesLine, inspection: Inspection): TraceLine => {
   }
 }
 
-const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+const hex = (bytes: Uint8Array): string => bytes.toHex()
 
 /** The rules read configurations. */
 const entryLine =
