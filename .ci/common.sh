@@ -1,4 +1,4 @@
-# What `.ci/run` and `.ci/release` share: a scratch folder, Node 26, and ways to get programs and to run phases.
+# What `.ci/run` and `.ci/release` share: a scratch folder, and ways to get programs and to run phases.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -77,11 +77,11 @@ unpack_debian() {
 
 count_cores() { node -p 'Math.min(os.availableParallelism(), 8)'; }
 
-# The Node that users have.
-use_node_26() {
-  [ "$(node -p 'parseInt(process.versions.node)')" = 26 ] && return
-  from_conda node26 nodejs=26
-  PATH=$scratch/node26/bin:$PATH
+# Some builds of Node 26 lack Temporal, such as conda-forge's. There the tests of its values could not run.
+require_node() {
+  node -e 'process.exit(parseInt(process.versions.node) >= 26 && "Temporal" in globalThis ? 0 : 1)' && return
+  echo "These checks need Node 26 with Temporal, which this one ($(node --version)) is not: install the build of nodejs.org." >&2
+  exit 2
 }
 
 install_test_programs() {
@@ -107,7 +107,7 @@ run_phases() {
     result=passed
     "phase_$phase" &
     wait $! || result=FAILED
-    printf 'Phase %-10s %s in %4d s\n' "$phase" "$result" "$((SECONDS - began))" | tee -a "$scratch/phases"
+    printf 'Phase %-12s %s in %4d s\n' "$phase" "$result" "$((SECONDS - began))" | tee -a "$scratch/phases"
   done
 }
 stop_if_failed() { if grep -q FAILED "$scratch/phases"; then exit 1; fi; }
@@ -118,8 +118,8 @@ begin() {
   for phase in "$@"; do
     declare -F "phase_$phase" > /dev/null || { echo "\"$phase\" is not a phase. Choose from: ${phases[*]}" >&2 && exit 2; }
   done
+  require_node
   touch "$scratch/phases"
-  use_node_26
   cores=$(count_cores)
   kept=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/rxraft
   PATH=$PATH:$kept

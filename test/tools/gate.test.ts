@@ -42,7 +42,7 @@ const withStandIns =
   (failing: string, ...phases: ReadonlyArray<string>) => {
     const bin = mkdtempSync(join(folder, 'bin-'))
     const standIn = `#!/bin/sh
-      case "$1" in -p) echo 24; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
+      case "$1" in -p) echo 24; exit ;; tools/changed.js) echo "$2/a b.ts"; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
       echo "called $*"
       case "$*" in *"${failing}"*) exit 1 ;; esac`
     for (const name of [
@@ -89,6 +89,20 @@ describe('.ci/run', () => {
   it('runs only the given phases', () => {
     const { status, results } = gate('--twice', 'simulation', 'types')
     expect([status, results]).toEqual([1, { simulation: 'FAILED', types: 'passed' }])
+  })
+
+  it('refuses a Node without Temporal before it does anything', () => {
+    expect(gate('Temporal')).toMatchObject({ status: 2, results: {}, stderr: expect.stringContaining('need Node 26 with Temporal') })
+  })
+
+  it('checks a change by the types, its own files, the quick tests and its own tests', () => {
+    const { status, stdout } = gate('nothing', 'changed')
+    expect(stdout).toMatch(/run typecheck\n.*run lint -- files\/a b.ts\n.*run test .*--runTestsByPath tests\/a b.ts\n/s)
+    expect(status).toBe(0)
+  })
+
+  it.each(['typecheck', 'run lint', 'run test', 'ByPath'])('fails a change if `%s` fails', (failing) => {
+    expect(gate(failing, 'changed')).toMatchObject({ status: 1, results: { changed: 'FAILED' } })
   })
 
   it('names the phases after a typo', () => {

@@ -7,6 +7,11 @@ import { dirname, join, resolve } from 'node:path'
 /** A file with a planted fault for each kind of rule, and what the linter says. */
 const faults = [
   ['streams/floating.ts', 'Promise.resolve(1)', 'no-floating-promises'],
+  [
+    'test/property.test.ts',
+    "import * as fc from 'fast-check'\nfc.assert(fc.property(fc.nat(), (n) => n < 0))",
+    'test/property.test.ts:2:1: Promises must be awaited',
+  ],
   ['web/unsafe.ts', 'export const count: number = JSON.parse(document.title)', 'no-unsafe-assignment'],
   ['streams/needless.ts', '// oxlint-disable-next-line typescript/require-await\nexport {}', 'Unused oxlint-disable'],
   ['streams/any.ts', 'export type Anything = any', 'no-explicit-any'],

@@ -1,20 +1,27 @@
 /**
  * `npm run harness -- lasting [PATTERN…] [--seed 1]` runs the scenes whose names match all patterns, which are regular
- * expressions. `--scene NAME` runs one scene, and `--quick` those of the gate. `--part 2/7` runs the second of every
- * seven scenes. `--verbose` prints their stories, and `--list` only their names.
+ * expressions. `--scene NAME` runs one scene, and `--quick` those of the gate. `--release` runs those of the release check,
+ * which depend on what has changed since the last release, or since the commit of `--since`. `--part 2/7` runs the second
+ * of every seven scenes. `--verbose` prints their stories, and `--list` only their names.
  */
+import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { cut } from '../../../streams/testing/app/story.js'
+import { commitOf, lastRelease } from '../../releases/commits.js'
+import { changedSince } from '../mutations/changedSince.js'
 import { quickScenes } from './quick.js'
+import { releaseScenes } from './release.js'
 import type { Rule } from './rules.js'
 import { runScene } from './runScene.js'
-import { sceneNamed, scenes } from './scenes.js'
+import { type Scene, sceneNamed, scenes } from './scenes.js'
 
 const { values, positionals: patterns } = parseArgs({
   allowPositionals: true,
   options: {
     scene: { type: 'string' },
     quick: { type: 'boolean', default: false },
+    release: { type: 'boolean', default: false },
+    since: { type: 'string', default: lastRelease },
     part: { type: 'string', default: '1/1' },
     seed: { type: 'string', default: '1' },
     verbose: { type: 'boolean', default: false },
@@ -25,8 +32,13 @@ const { values, positionals: patterns } = parseArgs({
 const seed = Number(values.seed)
 if (!Number.isInteger(seed)) throw new Error('--seed needs a whole number.')
 const [part = 0, parts = 0] = values.part.split('/').map(Number)
-const offered = values.scene === undefined ? (values.quick ? quickScenes : scenes) : [sceneNamed(values.scene)]
-const names = offered
+const offered = (): ReadonlyArray<Scene> => {
+  if (values.scene !== undefined) return [sceneNamed(values.scene)]
+  if (!values.release) return values.quick ? quickScenes : scenes
+  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' })
+  return releaseScenes(changedSince('.', commitOf(values.since)), commit)
+}
+const names = offered()
   .map(({ name }) => name)
   .filter((name) => patterns.every((pattern) => new RegExp(pattern).test(name)))
   .filter((_, i) => i % parts === part - 1)

@@ -90,6 +90,8 @@ export interface Scene {
   readonly slowness?: Slowness | Busyness
   /** False if the network drops the reports of conditions, as if all followers ran 0.6.0. */
   readonly hasReports: boolean
+  /** True for one of the many combinations of two faults. */
+  readonly isPair: boolean
   /** The pause between two commands at each replica. Null for a cluster at rest. */
   readonly commandEveryMs: number | null
 }
@@ -102,6 +104,7 @@ const sceneOf = (kind: Kind, faults: ReadonlyArray<Fault>, title = faults.map(na
   faults: faults.filter((fault) => 'at' in fault),
   linkFaults: faults.filter((fault) => 'between' in fault),
   hasReports: true,
+  isPair: false,
   commandEveryMs: 1_000,
 })
 
@@ -142,7 +145,10 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
       .filter(({ faults }) => !faults.some((fault) => first.faults.includes(fault)))
       .map(({ title, faults }) => ({ title: `${first.title} ${title}`, faults: [...first.faults, ...faults] })),
   )
-  const unwell = [...alone, ...pairs].map(({ title, faults }) => sceneOf(kind, faults, title))
+  const unwell = [
+    ...alone.map(({ title, faults }) => sceneOf(kind, faults, title)),
+    ...pairs.map(({ title, faults }) => ({ ...sceneOf(kind, faults, title), isPair: true })),
+  ]
   return [
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },

@@ -1,0 +1,64 @@
+/**
+ * Chooses what `.ci/run changed` checks. `node tools/changed.js files` prints the changed files, and `tests` prints the
+ * test files that mirror them, each on a line.
+ *
+ * The change is what is not committed, or else the last commit. With `SINCE=COMMIT`, it is all since that commit.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { posix } from 'node:path'
+
+const git = (command, ...args) =>
+  execFileSync('git', [command, '-z', ...args], { encoding: 'utf8' })
+    .split('\0')
+    .filter((path) => path !== '')
+
+/** A moved file counts at both of its places. */
+const changedSince = (commit) => [
+  ...git('diff', '--name-only', '--no-renames', commit, '--'),
+  ...git('ls-files', '--others', '--exclude-standard'),
+]
+
+const changedPaths = () => {
+  if (process.env.SINCE) return changedSince(process.env.SINCE)
+  const uncommitted = changedSince('HEAD')
+  return uncommitted.length > 0 ? uncommitted : changedSince('HEAD~')
+}
+
+/** The folders of tests that do not have the name of their subject. */
+const otherMirrors = {
+  '.ci/': 'test/tools',
+  '.github/': 'test/tools',
+  'src/scan/': 'test/raft/scan',
+  'README.md': 'test/docs',
+  'docs/': 'test/examples',
+}
+
+const isTest = (path) => path.endsWith('.test.ts')
+const testsIn = (folder) => globSync('*.test.ts', { cwd: folder }).map((name) => `${folder}/${name}`)
+
+/** The tests of a folder, or of the nearest one above it that has some. */
+const nearestTests = (folder) => {
+  const tests = testsIn(folder)
+  return tests.length > 0 || !folder.includes('/') ? tests : nearestTests(posix.dirname(folder))
+}
+
+const mirrorOf = (path) => posix.dirname(path.startsWith('marbles/') ? path : `test/${path.replace(/^(src|streams|test)\//, '')}`)
+
+const mirroringTests = (path) => [
+  ...nearestTests(mirrorOf(path)),
+  ...Object.entries(otherMirrors).flatMap(([subject, folder]) => (path.startsWith(subject) ? testsIn(folder) : [])),
+]
+
+const listed = (name) => new Set(readFileSync(`test/${name}.txt`, 'utf8').split(/\s+/))
+
+/** The quick tests run anyway. A test with real processes, or one of the release check, runs only if it has changed itself. */
+const testsFor = (paths) => {
+  const [quick, long] = [listed('quick'), listed('release')]
+  const mirroring = paths.filter((path) => !isTest(path)).flatMap(mirroringTests)
+  const short = mirroring.filter((path) => !long.has(path) && !path.startsWith('test/e2e/'))
+  return [...new Set([...paths.filter(isTest), ...short]).difference(quick)]
+}
+
+const paths = process.argv[2] === 'tests' ? testsFor(changedPaths()) : changedPaths()
+for (const path of paths.filter((path) => existsSync(path)).toSorted()) console.log(path)
