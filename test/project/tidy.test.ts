@@ -250,6 +250,11 @@ describe('the modules that a browser loads', () => {
     expect(others.flatMap((source) => offences(source, isNamed(/^(process|Buffer|require|__dirname|__filename|global)$/)))).toEqual([])
   })
 
+  it('calls no function that the oldest supported browsers lack, although the compiler knows it', () => {
+    const isTooNew = isNamed(/^(getOrInsert(Computed)?|Iterator\.concat|Error\.isError|RegExp\.escape)$/)
+    expect(browser().flatMap((source) => offences(source, isTooNew))).toEqual([])
+  })
+
   it('is found by following imports into src', () => {
     expect(browser().map(({ path }) => path)).toContain('src/raft/step.ts')
   })
