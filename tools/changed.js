@@ -34,6 +34,9 @@ const otherMirrors = {
   'docs/': 'test/examples',
 }
 
+/** These read the whole source, so a change in any folder can break them. */
+const ofWholeSource = ['test/project/tidy.test.ts', 'test/project/surface.test.ts', 'test/harnesses/mutations/patches.test.ts']
+
 const isTest = (path) => path.endsWith('.test.ts')
 const testsIn = (folder) => globSync('*.test.ts', { cwd: folder }).map((name) => `${folder}/${name}`)
 
@@ -57,7 +60,9 @@ const testsFor = (paths) => {
   const [quick, long] = [listed('quick'), listed('release')]
   const mirroring = paths.filter((path) => !isTest(path)).flatMap(mirroringTests)
   const short = mirroring.filter((path) => !long.has(path) && !path.startsWith('test/e2e/'))
-  return [...new Set([...paths.filter(isTest), ...short]).difference(quick)]
+  return [
+    ...new Set([...paths.filter(isTest), ...short, ...(paths.some((path) => /\.tsx?$/.test(path)) ? ofWholeSource : [])]).difference(quick),
+  ]
 }
 
 const paths = process.argv[2] === 'tests' ? testsFor(changedPaths()) : changedPaths()

@@ -46,6 +46,15 @@ it.each([
   expect([changed('files'), changed('tests')]).toEqual([[path], tests])
 })
 
+it('the tests that read the whole source run after any change of TypeScript', () => {
+  write('test/project/tidy.test.ts')
+  commit()
+  write('marbles/elections.txt')
+  expect(changed('tests')).not.toContain('test/project/tidy.test.ts')
+  write('src/log/x.ts')
+  expect(changed('tests')).toContain('test/project/tidy.test.ts')
+})
+
 it('a deleted file is not linted, and the tests of its folder run', () => {
   rmSync(join(root, 'src/log/old.ts'))
   expect([changed('files'), changed('tests')]).toEqual([[], ['test/log/a.test.ts']])

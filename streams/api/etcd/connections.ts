@@ -6,7 +6,7 @@ import type { ServerMaker } from '../../base/http/ends.js'
 import { Connection, type ConnectionOptions } from './http2/connection.js'
 import type { Stream } from './http2/stream.js'
 
-/** The order of the client counts. `fetch` wants JSON and prefers HTTP/1.1, while a proxy for gRPC offers HTTP/2 first. */
+/** The client's order counts: `fetch` wants JSON and offers HTTP/1.1 first, and a proxy for gRPC HTTP/2. */
 const firstChoice = ({ protocols }: { readonly protocols: ReadonlyArray<string> }): string | undefined =>
   protocols.find((protocol) => protocol === 'h2' || protocol === 'http/1.1')
 

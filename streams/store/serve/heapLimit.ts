@@ -42,7 +42,7 @@ export const isOldSpaceFull = (): boolean => {
 export const oldSpaceOf = ({ heapLimit, memory, flags, workerMiB }: HeapSettings): number => {
   const asked = flagMiB(flags, 'max-old-space-size') ?? workerMiB
   if (asked !== undefined) return Math.min(asked * MiB, heapLimit)
-  // New objects get three semi-spaces. Each has a 128th of the memory, up to 32 MiB, and is rounded up to a power of two.
+  // New objects get three semi-spaces. Each is a 128th of the memory, up to 32 MiB, rounded up to a power of two.
   const memoryMiB = flagMiB(flags, 'max-heap-size') === undefined ? memory / MiB : (2 * heapLimit) / MiB
   const semiSpaceMiB = flagMiB(flags, 'max-semi-space-size') ?? Math.min(memoryMiB / 128, 32)
   return Math.max(heapLimit - 3 * 2 ** Math.ceil(Math.log2(semiSpaceMiB)) * MiB, heapLimit / 2)

@@ -1,8 +1,8 @@
 /**
  * `npm run harness -- lasting [PATTERN…] [--seed 1]` runs the scenes whose names match all patterns, which are regular
- * expressions. `--scene NAME` runs one scene, and `--quick` those of the gate. `--release` runs those of the release check,
- * which depend on what has changed since the last release, or since the commit of `--since`. `--part 2/7` runs the second
- * of every seven scenes. `--verbose` prints their stories, and `--list` only their names.
+ * expressions. `--scene NAME` runs one scene, `--quick` those of the gate, and `--release` those of the release check.
+ * The latter depend on what has changed since the last release, or since the commit of `--since`. `--part 2/7` runs
+ * the second of every seven scenes. `--verbose` prints their stories, and `--list` only their names.
  */
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'

@@ -12,8 +12,8 @@ export const judgingCode = [
 ]
 
 /**
- * The scenes of the release check. Of the pairs it has a tenth, which the hash of the commit chooses, unless the judging
- * code is among the changed files.
+ * The scenes of the release check. Of the pairs it has a tenth, which the hash of the commit chooses, unless the
+ * judging code is among the changed files.
  */
 export const releaseScenes = (changed: ReadonlySet<string>, commit: string): ReadonlyArray<Scene> => {
   if (changed.values().some((path) => judgingCode.some((code) => path.startsWith(code)))) return scenes
