@@ -9,13 +9,16 @@ const files = (...folders) => folders.map((folder) => (folder.endsWith('.ts') ? 
 
 // Imports
 
-const everywhere = [
-  {
-    regex: String.raw`^(fp-ts|io-ts|immer|sorted-btree|rxjs)/(?!(testing|fetch|extended/index\.js)$)`,
-    message: 'Import a library by its bare name: nothing else resolves in Node and in bundlers alike.',
-  },
-  { regex: String.raw`^\..*(?<!\.js)$`, message: 'Import our own files with the ending .js.' },
-]
+const bareNames = {
+  regex: String.raw`^(fp-ts|io-ts|immer|sorted-btree|rxjs)/(?!(testing|fetch|extended/index\.js)$)`,
+  message: 'Import a library by its bare name: nothing else resolves in Node and in bundlers alike.',
+}
+
+const endingJs = { regex: String.raw`^\..*(?<!\.js)$`, message: 'Import our own files with the ending .js.' }
+const endingTs = {
+  regex: String.raw`^\..*(?<!\.tsx?|\.css)$`,
+  message: 'Node runs an example as it is: import its files with the ending .ts.',
+}
 
 const onlyPackages = (...names) => ({
   regex: String.raw`^(?!\.|(${names.join('|')})$)`,
@@ -40,13 +43,15 @@ const pure = ['immer', 'io-ts', 'fp-ts', 'sorted-btree']
 const reactive = ['rxjs', 'immer', 'io-ts', 'fp-ts']
 const node = [...reactive, 'node:.*']
 
-const imports = (folders, ...patterns) => ({
+const restricted = (folders, ...patterns) => ({
   files: files(...folders),
-  rules: { 'no-restricted-imports': ['error', { patterns: [...everywhere, ...patterns] }] },
+  rules: { 'no-restricted-imports': ['error', { patterns: [bareNames, ...patterns] }] },
 })
+const imports = (folders, ...patterns) => restricted(folders, endingJs, ...patterns)
 
 const importRules = [
-  imports(['test', 'marbles', 'bench', 'examples']),
+  imports(['test', 'marbles', 'bench']),
+  restricted(['examples'], endingTs),
   imports(['src'], onlyPackages(...pure), noDrafts),
   imports(['src/raft/immerStep.ts', 'src/store/reduce/rootReducer.ts'], onlyPackages(...pure)),
   imports(['streams'], onlyPackages(...reactive), noSchedulers),

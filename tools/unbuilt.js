@@ -1,4 +1,4 @@
-/** `node tools/unbuilt.js examples/chat/main.ts` runs a program in TypeScript. */
+/** `node tools/unbuilt.js bench/run.ts` runs a program that imports our sources, which Node cannot run as they are. */
 import { fileURLToPath } from 'node:url'
 import { runTypeScript } from './runTypeScript.js'
 

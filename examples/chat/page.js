@@ -3,7 +3,7 @@ import { members } from 'rxraft/core'
 import { joinTabs } from 'rxraft/sinks'
 import { createStore } from 'rxraft/store'
 import { combineLatest } from 'rxjs'
-import { messages } from './messages.js'
+import { messages } from './messages.ts'
 
 /** Each tab speaks for one of them. */
 const people = { n1: 'Ada', n2: 'Ben', n3: 'Cleo', n4: 'Dan', n5: 'Eve', n6: 'Finn', n7: 'Gus', n8: 'Hana', n9: 'Ivo' }

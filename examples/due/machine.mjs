@@ -50,7 +50,7 @@ const doors = slice({
   }),
 })
 
-const store = createStore({
+await using store = createStore({
   id: 'n1',
   network: memoryNetwork().join('n1'),
   storage: memoryStorage(['n1']),
@@ -69,4 +69,3 @@ const front$ = store.select((state) => state.doors.get('front')?.value).pipe(fil
 front$.subscribe((value) => console.log(value))
 store.dispatch(doors.sent({ id: 'front', type: 'push' }))
 await firstValueFrom(front$.pipe(filter((value) => value === 'locked')))
-store.close()

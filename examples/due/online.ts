@@ -26,7 +26,7 @@ const online = slice({
   }),
 })
 
-const store = createStore({
+await using store = createStore({
   id: 'n1',
   network: memoryNetwork().join('n1'),
   storage: memoryStorage(['n1']),
@@ -60,4 +60,3 @@ serveStore(store, {
 })
 
 await firstValueFrom(left$)
-store.close()

@@ -28,7 +28,7 @@ const send = (text: string, key: string): Promise<void> => {
   return Promise.reject(new Error('The connection was reset.'))
 }
 
-const store = createStore({
+await using store = createStore({
   id: 'n1',
   network: memoryNetwork().join('n1'),
   storage: memoryStorage(['n1']),
@@ -46,4 +46,3 @@ const mailed$ = store.due('mail', {
 
 store.dispatch(club.joined('Ann'))
 await firstValueFrom(mailed$.pipe(filter(({ _tag }) => _tag === 'Done')))
-store.close()

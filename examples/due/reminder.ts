@@ -20,7 +20,7 @@ const reminders = slice({
   }),
 })
 
-const store = createStore({
+await using store = createStore({
   id: 'n1',
   network: memoryNetwork().join('n1'),
   storage: memoryStorage(['n1']),
@@ -38,4 +38,3 @@ const reminded$ = store.due('remind', {
 
 store.dispatch(reminders.set({ id: 'tea', inMs: 100 }))
 await firstValueFrom(reminded$)
-store.close()

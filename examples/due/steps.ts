@@ -38,7 +38,7 @@ const call = (step: string, key: string): Promise<'yes' | 'no'> => {
   return Promise.resolve(step === 'ship' ? 'no' : 'yes')
 }
 
-const store = createStore({
+await using store = createStore({
   id: 'n1',
   network: memoryNetwork().join('n1'),
   storage: memoryStorage(['n1']),
@@ -58,4 +58,3 @@ store.dispatch(orders.placed('o1'))
 await firstValueFrom(
   store.state$.pipe(filter((state) => state.orders.get('o1')?.status === 'cancelled')),
 )
-store.close()

@@ -4,8 +4,8 @@ import { pipeline } from 'node:stream/promises'
 import { connect } from '@nats-io/transport-node'
 import { answer, scanMachine } from 'rxraft'
 import { openRaft } from 'rxraft/node'
-import { natsNetwork } from './natsNetwork.js'
-import { postgresStorage } from './postgresStorage.js'
+import { natsNetwork } from './natsNetwork.ts'
+import { postgresStorage } from './postgresStorage.ts'
 
 /*
  * A replica that talks only through NATS, and keeps its log only in PostgreSQL. Start three, each with its own ID,

@@ -1,7 +1,7 @@
 import type { StoreCommand } from 'rxraft/store'
 import { where } from 'rxraft/ws'
-import type { State } from './app.js'
-import { box } from './box.js'
+import type { State } from './app.ts'
+import { box } from './box.ts'
 
 /** What a page gets: the shows on sale, their seats, and the bookings of its user. No other row leaves the server. */
 export const view = ({ box: { shows, seats, bookings } }: State, user: { id: string }): Pick<State, 'box'> => ({

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import type { Settings } from './settings.js'
+import type { Settings } from './settings.ts'
 
 const rxraft = fileURLToPath(new URL('bin/rxraft.js', import.meta.resolve('rxraft/package.json')))
 const maxTries = 20

@@ -1,5 +1,5 @@
 import type { AppCommand, AppState, AppStore as StoreOf } from 'rxraft/store'
-import { box } from './box.js'
+import { box } from './box.ts'
 
 /** The one definition of the application, for servers, pages and tests. */
 export const app = { slices: { box }, version: 1 }

@@ -1,7 +1,7 @@
 import { test } from 'node:test'
 import { simulateStore } from 'rxraft/testing'
 import { z } from 'zod'
-import { simulation } from './simulation.js'
+import { simulation } from './simulation.ts'
 
 const { SEEDS } = z.object({ SEEDS: z.coerce.number().int().min(1).default(3) }).parse(process.env)
 

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { addShows } from './admin.js'
-import type { Settings } from './settings.js'
+import { addShows } from './admin.ts'
+import type { Settings } from './settings.ts'
 
 const ids = ['n1', 'n2', 'n3']
 const maxStarts = 5

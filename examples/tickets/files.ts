@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { build } from 'esbuild'
-import type { Settings } from './settings.js'
+import type { Settings } from './settings.ts'
 
 export interface File {
   readonly type: string

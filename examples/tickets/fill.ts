@@ -1,5 +1,5 @@
-import { addShows } from './admin.js'
-import type { Settings } from './settings.js'
+import { addShows } from './admin.ts'
+import type { Settings } from './settings.ts'
 
 /** A reducer runs to its end while heartbeats wait. So each command is small, and only a few are in flight. */
 const [seatsPerShow, showsPerProcess, processes] = [250, 500, 2]

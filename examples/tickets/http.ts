@@ -21,12 +21,13 @@ export interface Call {
 export type Route = readonly [methodAndPath: RegExp, answer: (call: Call) => Promise<unknown>]
 
 export class HttpError extends Error {
-  constructor(
-    readonly status: number,
-    readonly reason: string,
-    message: string,
-  ) {
+  readonly status: number
+  readonly reason: string
+
+  constructor(status: number, reason: string, message: string) {
     super(message)
+    this.status = status
+    this.reason = reason
   }
 }
 

@@ -1,8 +1,8 @@
 import { merge, type Observable } from 'rxjs'
 import type { DueEvent } from 'rxraft/store'
-import type { AppStore } from './app.js'
-import { box } from './box.js'
-import type { SendMail } from './mail.js'
+import type { AppStore } from './app.ts'
+import { box } from './box.ts'
+import type { SendMail } from './mail.ts'
 
 /** What follows from the times in the bookings. Every replica subscribes, and the leader does the work. */
 export const jobs = (store: Pick<AppStore, 'due'>, send: SendMail): Observable<DueEvent> =>

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url'
-import { localPeers, runCluster } from './cluster.js'
-import { fill } from './fill.js'
-import { runReplica } from './replica.js'
-import { settingsOf } from './settings.js'
+import { localPeers, runCluster } from './cluster.ts'
+import { fill } from './fill.ts'
+import { runReplica } from './replica.ts'
+import { settingsOf } from './settings.ts'
 
 const run = async ([command = 'cluster', count = '']: ReadonlyArray<string>): Promise<void> => {
   const settings = settingsOf(process.env)

@@ -1,9 +1,9 @@
 import type { Dispatched } from 'rxraft/store'
 import { z } from 'zod'
-import type { AppStore, State } from './app.js'
-import { box, declines, hold, type Reason } from './box.js'
-import { type Call, HttpError, type Route } from './http.js'
-import { userOf } from './users.js'
+import type { AppStore, State } from './app.ts'
+import { box, declines, hold, type Reason } from './box.ts'
+import { type Call, HttpError, type Route } from './http.ts'
+import { userOf } from './users.ts'
 
 const paging = z.object({ limit: z.coerce.number().int().min(1).max(1_000).default(50), after: z.string().nullable().default(null) })
 

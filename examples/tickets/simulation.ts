@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { DispatchError } from 'rxraft/store'
 import type { SimulatedApp, SimulatedUser } from 'rxraft/testing'
-import { mayDispatch, view } from './access.js'
-import { app, type CommandType, type State } from './app.js'
-import { box } from './box.js'
-import { jobs } from './jobs.js'
-import type { SendMail } from './mail.js'
-import { tokenOf, userOf } from './users.js'
+import { mayDispatch, view } from './access.ts'
+import { app, type CommandType, type State } from './app.ts'
+import { box } from './box.ts'
+import { jobs } from './jobs.ts'
+import type { SendMail } from './mail.ts'
+import { tokenOf, userOf } from './users.ts'
 
 export type Customer = SimulatedUser<State, CommandType>
 

@@ -1,4 +1,4 @@
-import { userName } from './box.js'
+import { userName } from './box.ts'
 
 /* In place of your login: here a token is the user's name, so anyone can be anyone. Verify a real token in `userOf`. */
 

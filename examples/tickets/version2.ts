@@ -1,6 +1,6 @@
 import { type App, mapRows, migration } from 'rxraft/store'
-import { app, type State } from './app.js'
-import { placeOf } from './box.js'
+import { app, type State } from './app.ts'
+import { placeOf } from './box.ts'
 
 const withPlaces = migration<State, State>(({ box, ...others }) => ({
   ...others,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { simulateStore, type SimulatedUser } from 'rxraft/testing'
-import { app, type Command, keyOf, type State, Status, work } from './app.js'
-import { access, type queries } from './server/access.js'
+import { app, type Command, keyOf, type State, Status, work } from './app.ts'
+import { access, type queries } from './server/access.ts'
 
 /*
  * Three replicas and three pages, under crashes and partitions, in virtual time. Beside the rules below, the simulation

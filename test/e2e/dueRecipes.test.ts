@@ -14,7 +14,7 @@ it.each([
   async (name, printed, warned) => {
     const path = `examples/due/${name}`
     expect(readFileSync('docs/store-recipes.md', 'utf8')).toContain(readFileSync(path, 'utf8'))
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, ['tools/unbuilt.js', path], { timeout: 50_000 })
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, [path], { timeout: 50_000 })
     expect(stdout).toMatch(printed)
     expect(stderr).toMatch(warned)
   },

@@ -1,4 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
+import { globSync, readFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
 import * as rxjs from 'rxjs'
 import { type Example, examples, fileOf, undocumented } from './examples.js'
 import { entries, importedAs, typeErrors } from './typeErrors.js'
@@ -21,6 +23,13 @@ describe('the examples in doc comments of exported names', () => {
   it('are found, and one that does not compile is noticed', () => {
     expect(examples.map(({ entry, name }) => `${entry} ${name}`)).toContain('index createRaft')
     expect(errors.filter(isOfWrong)).toHaveLength(1)
+  })
+})
+
+describe('the programs in examples/', () => {
+  // NestJS needs decorators, and a bundler builds the .tsx of pages.
+  it.each(globSync('examples/**/*.ts', { exclude: ['examples/nest', '**/node_modules'] }))('%s has only types that Node erases', (path) => {
+    expect(() => stripTypeScriptTypes(readFileSync(path, 'utf8'))).not.toThrow()
   })
 })
 

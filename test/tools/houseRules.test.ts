@@ -19,6 +19,7 @@ const violations = [
   ['web/playground/main.tsx', "import { readFileSync } from 'node:fs'", 'may import only'],
   ['test/a.test.ts', "import { pipe } from 'fp-ts/function'", 'bare name'],
   ['bench/run.ts', "export { entry } from './entry'", 'ending .js'],
+  ['examples/chat/main.ts', "import { servePage } from '../servePage.js'", 'ending .ts'],
 ] as const
 
 /** ESLint runs in a process of its own, because it loads modules in ways that jest does not offer. */

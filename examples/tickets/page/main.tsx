@@ -1,10 +1,10 @@
 import { render } from 'preact'
 import { connectStore, DispatchError, type DispatchEvent, offlineStorage } from 'rxraft/store'
 import { BehaviorSubject, combineLatest } from 'rxjs'
-import { app } from '../app.js'
-import { box, declines } from '../box.js'
-import { tokenOf, userOf } from '../users.js'
-import { type Actions, Login, Tickets } from './screens.js'
+import { app } from '../app.ts'
+import { box, declines } from '../box.ts'
+import { tokenOf, userOf } from '../users.ts'
+import { type Actions, Login, Tickets } from './screens.tsx'
 
 declare const ORIGINS: ReadonlyArray<string>
 declare const VERSION: number

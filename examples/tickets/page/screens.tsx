@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import type { Connection, PageStatus } from 'rxraft/store'
-import type { State } from '../app.js'
-import type { Booking } from '../box.js'
+import type { State } from '../app.ts'
+import type { Booking } from '../box.ts'
 
 declare const VERSION: number
 

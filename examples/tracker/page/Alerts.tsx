@@ -1,7 +1,7 @@
 import { useSelect } from 'rxraft/react'
-import { hasExpired } from './login.js'
-import { useValue } from './parts.js'
-import { logInAgain, notice$, page } from './session.js'
+import { hasExpired } from './login.ts'
+import { useValue } from './parts.tsx'
+import { logInAgain, notice$, page } from './session.ts'
 
 /** Everything that needs the attention of the user. */
 export const Alerts = () => {

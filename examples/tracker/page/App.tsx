@@ -1,12 +1,12 @@
 import { useSelect } from 'rxraft/react'
-import { Name, work } from '../app.js'
-import { Alerts } from './Alerts.js'
-import { Board } from './Board.js'
-import { Issue } from './Issue.js'
-import { user } from './login.js'
-import { Avatar, Entry, useValue } from './parts.js'
-import { linkTo, usePlace } from './place.js'
-import { isStuck$, logOut, page, send } from './session.js'
+import { Name, work } from '../app.ts'
+import { Alerts } from './Alerts.tsx'
+import { Board } from './Board.tsx'
+import { Issue } from './Issue.tsx'
+import { user } from './login.ts'
+import { Avatar, Entry, useValue } from './parts.tsx'
+import { linkTo, usePlace } from './place.ts'
+import { isStuck$, logOut, page, send } from './session.ts'
 
 export const App = () => {
   const teams = useSelect(page.optimistic, (state) => [...state.work.members.by('user', user).values()].map(({ team }) => team))

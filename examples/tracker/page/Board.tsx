@@ -1,9 +1,9 @@
 import { useInfiniteQuery, useSelect } from 'rxraft/react'
-import { type Issue, issuesOn, newId, Status, statusNames, Title, work } from '../app.js'
-import { user } from './login.js'
-import { Avatar, Byline, Entry, More, Result } from './parts.js'
-import { linkTo, type Place } from './place.js'
-import { page, send } from './session.js'
+import { type Issue, issuesOn, newId, Status, statusNames, Title, work } from '../app.ts'
+import { user } from './login.ts'
+import { Avatar, Byline, Entry, More, Result } from './parts.tsx'
+import { linkTo, type Place } from './place.ts'
+import { page, send } from './session.ts'
 
 /** The issues of a team, with the newest first. */
 export const Board = ({ place }: { place: Place & { team: string } }) => {

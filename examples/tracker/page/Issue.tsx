@@ -1,8 +1,8 @@
 import { useInfiniteQuery, useSelect } from 'rxraft/react'
-import { type Issue as Row, keyOf, newId, Status, statusNames, Text, Title, work } from '../app.js'
-import { Avatar, Byline, Entry, More, Result } from './parts.js'
-import { linkTo, type Place } from './place.js'
-import { page, send } from './session.js'
+import { type Issue as Row, keyOf, newId, Status, statusNames, Text, Title, work } from '../app.ts'
+import { Avatar, Byline, Entry, More, Result } from './parts.tsx'
+import { linkTo, type Place } from './place.ts'
+import { page, send } from './session.ts'
 
 /** One issue, with its newest comments first. */
 export const Issue = ({ place }: { place: Place & { team: string; issue: string } }) => {

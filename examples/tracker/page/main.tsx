@@ -1,8 +1,8 @@
 import { lazy, StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
-import { Name } from '../app.js'
-import { logIn, token } from './login.js'
-import { Entry } from './parts.js'
+import { Name } from '../app.ts'
+import { logIn, token } from './login.ts'
+import { Entry } from './parts.tsx'
 
 const enter = (name: string): void => {
   logIn(name)
@@ -18,7 +18,7 @@ const Login = () => (
 )
 
 // The application connects when it is loaded, so that waits for a user.
-const Screen = token() === null ? Login : lazy(async () => ({ default: (await import('./App.js')).App }))
+const Screen = token() === null ? Login : lazy(async () => ({ default: (await import('./App.tsx')).App }))
 
 createRoot(document.getElementById('root') as HTMLElement).render(
   <StrictMode>

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from 'react'
 import { z } from 'zod'
-import { Status } from '../app.js'
+import { Status } from '../app.ts'
 
 /** What a tab shows. It is in the URL, so links and the back button work. */
 const Place = z.object({

@@ -1,9 +1,9 @@
 /// <reference types="vite/client" />
 import { BehaviorSubject, concat, filter, map, of, pairwise, startWith, switchMap, timer } from 'rxjs'
 import { connectStore, offlineStorage, remoteQueries, type StoreCommand } from 'rxraft/store'
-import { app, type Command } from '../app.js'
-import type { queries } from '../server/access.js'
-import { forgetLogin, logIn, token, user } from './login.js'
+import { app, type Command } from '../app.ts'
+import type { queries } from '../server/access.ts'
+import { forgetLogin, logIn, token, user } from './login.ts'
 
 /* The connection of this tab. */
 

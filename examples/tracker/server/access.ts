@@ -1,7 +1,7 @@
 import { queryFor, type StoreCommand } from 'rxraft/store'
 import { where } from 'rxraft/ws'
 import { z } from 'zod'
-import { IssueRef, issuesOn, keyOf, Name, type State, Status, work } from '../app.js'
+import { IssueRef, issuesOn, keyOf, Name, type State, Status, work } from '../app.ts'
 
 /* What a page may see and send. Pages import only the type of `queries`, so this code stays at the server. */
 

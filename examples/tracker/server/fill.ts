@@ -1,7 +1,7 @@
 import { connectStore } from 'rxraft/store'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
-import { app, type Command, newId, work } from '../app.js'
+import { app, type Command, newId, work } from '../app.ts'
 
 /* `npm run fill 50000` files so many issues in the team acme, as the page of ann. */
 

@@ -4,9 +4,9 @@ import { resolve } from 'node:path'
 import { unescape } from 'node:querystring'
 import { directorySink, openStore } from 'rxraft/node'
 import { serveStore } from 'rxraft/ws'
-import { app } from '../app.js'
-import { access } from './access.js'
-import { pageFiles } from './files.js'
+import { app } from '../app.ts'
+import { access } from './access.ts'
+import { pageFiles } from './files.ts'
 
 /* One replica: the store, a public port for the page, its WebSocket and the probes, and a private one for metrics. */
 
