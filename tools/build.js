@@ -2,6 +2,9 @@
  * Bundles the library, the command, the pages and lmdb, and writes the declarations, side by side, in a new directory
  * that then replaces dist. So a failed build leaves the old one complete, and a running server or test never reads a
  * half-written one.
+ *
+ * package.json builds in `postprepare`, which npm runs in a clone, also in its own clone for a git URL, and in `prepack`.
+ * It has no `prepare`, because npm warns about that script to everyone who installs the packed file.
  */
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -13,7 +16,6 @@ import { bundlePages } from './web.js'
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 
-// The new directory is beside dist, so that the relative paths in source maps stay right after the move.
 const next = `dist-${process.pid}`
 
 const remove = (directory) => rmSync(directory, { recursive: true, force: true, maxRetries: 10 })

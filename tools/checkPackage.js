@@ -1,7 +1,7 @@
 /**
  * Packs the package, installs the tarball in an empty directory, and uses it there in every supported way: as ES
  * modules, as CommonJS, from TypeScript, bundled for a browser and in one, and as a command. It needs a build;
- * test/harnesses/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
+ * test/harnesses/package holds the programs. Its arguments are paths of `bun` or `deno`, which run the README too.
  * `--only declarations` runs the checks that need no clock, and `--only programs` runs the others.
  * `--quick` leaves out the slow checks, as the gate does.
  */
@@ -14,7 +14,7 @@ import { parseArgs, promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inBrowser } from './browsers.js'
-import { brokenLinks, lostSources, missingExamples } from './packedFiles.js'
+import { brokenLinks, missingExamples, sourcesAndMaps } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { changedOverloads, unexportable, unhelpfulErrors } from './userTypes.js'
@@ -159,7 +159,7 @@ const compiling = {
     await typeCheck(['typed.ts', ...files], { module: 'esnext', moduleResolution: 'bundler', lib: ['ES2023', 'DOM'], types: [] })
   },
   ...slow({
-    'TypeScript 5.4, 5.9 and 7 know it, with and without the types of a browser and of Node': async () => {
+    'TypeScript 5.9 and 7 know it, with and without the types of a browser and of Node': async () => {
       for (const { files, options, compiler } of typeMatrix(entries, write)) await typeCheck(files, options, compiler)
     },
   }),
@@ -182,7 +182,7 @@ const using = {
       write('readme.mjs', program)
       for (const runtime of runtimes) {
         const printed = await runIn(runtime, 'readme.mjs')
-        const isSame = basename(runtime) === 'node' ? printed === prints : inOneLine(printed) === inOneLine(prints)
+        const isSame = runtime === process.execPath ? printed === prints : inOneLine(printed) === inOneLine(prints)
         if (!isSame) throw new Error(`The page says:\n${prints}With ${runtime} it is:\n${printed}`)
       }
     }
@@ -198,11 +198,9 @@ const using = {
       await run('node', 'durable.mjs', String((await freeBase()) + 1))
     },
   }),
-  'a store on disk works in each Node': async () => {
-    for (const node of runtimes.filter((runtime) => basename(runtime) === 'node')) {
-      const printed = await run(node, 'disk.mjs')
-      if (printed !== 'on disk\n') throw new Error(`With ${node} it has: ${printed}`)
-    }
+  'a store on disk works': async () => {
+    const printed = await run('node', 'disk.mjs')
+    if (printed !== 'on disk\n') throw new Error(`It has: ${printed}`)
   },
   'the tests on docs/composing.md and the two pages on testing pass': async () => {
     const files = tests.map((program, i) => {
@@ -225,7 +223,7 @@ const using = {
   }),
   'it has each example that its manual names': () => refuseAny(missingExamples(packed)),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
-  'its source maps name files in it': () => refuseAny(lostSources(packed)),
+  'it has neither sources nor maps': () => refuseAny(sourcesAndMaps(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),
   'a browser runs its bundle': async () => {
     await bundle('browser.js')

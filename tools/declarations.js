@@ -1,7 +1,7 @@
 /** Writes the declarations that a user's compiler can reach through `exports` of package.json. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { entries } from './library.js'
 
@@ -18,12 +18,12 @@ const reachedFrom = (paths) => {
   return reached
 }
 
-/** Removes from `folder` every declaration, and its map, that the declarations in `folder/streams` do not import. */
+/** Removes from `folder` every declaration that the declarations in `folder/streams` do not import. */
 const keepReachable = (folder) => {
   const reached = reachedFrom(entries().map((name) => join(folder, 'streams', `${name}.d.ts`)))
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     const path = join(folder, name)
-    if (/\.d\.ts(\.map)?$/.test(name) && !reached.has(path.replace(/\.map$/, ''))) rmSync(path)
+    if (name.endsWith('.d.ts') && !reached.has(path)) rmSync(path)
   }
 }
 
@@ -41,16 +41,18 @@ const namedThrough = {
   level: ['index'],
 }
 
-/** The imports go before the last line, which names the source map. */
 const loadOtherEntries = (folder) => {
   for (const [entry, others] of Object.entries(namedThrough)) {
-    const path = join(folder, 'streams', `${entry}.d.ts`)
-    const imports = others.map((other) => `import './${other}.js';\n`).join('')
-    writeFileSync(path, readFileSync(path, 'utf8').replace('//# ', `${imports}//# `))
+    appendFileSync(join(folder, 'streams', `${entry}.d.ts`), others.map((other) => `import './${other}.js';\n`).join(''))
   }
 }
 
-/** They stand in `folder/cjs`. An ES module can import those of CommonJS, so the entries in `folder/esm` lead there. */
+/**
+ * They stand in `folder/cjs`. An ES module can import those of CommonJS, so the entries in `folder/esm` lead there.
+ *
+ * `typesVersions` of package.json names them once more, for ts-jest. With TypeScript 5.9 and `module: commonjs` it does
+ * not read `exports`, and would find no `rxraft/testing`. TypeScript 6 does, so the field goes when 5.9 goes.
+ */
 export const writeDeclarations = async (folder) => {
   const options = ['-p', 'tsconfig.cjs.json', '--outDir', `${folder}/cjs`]
   const [code] = await once(spawn(process.execPath, ['node_modules/@typescript/native/bin/tsc', ...options], { stdio: 'inherit' }), 'exit')

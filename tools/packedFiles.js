@@ -1,4 +1,4 @@
-/** Checks the files of an installed package: the links and examples of its pages, and the sources of its source maps. */
+/** Checks the files of an installed package: the links and examples of its pages, and that it has no sources. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 
@@ -40,16 +40,10 @@ export const missingExamples = (folder) =>
       .map((example) => `${relative(folder, path)} → ${example}`),
   )
 
-/** `file → source` for each source of a map that is neither in it nor in the package, and each file that names a missing map. */
-export const lostSources = (folder) => {
-  const named = filesIn(folder, '.js')
-    .concat(filesIn(folder, '.d.ts'))
-    .flatMap((path) => [...readFileSync(path, 'utf8').matchAll(/^\/\/# sourceMappingURL=(\S+)$/gm)].map(([, map]) => [path, map]))
-  const sources = filesIn(folder, '.map').flatMap((path) => {
-    const map = JSON.parse(readFileSync(path, 'utf8'))
-    return map.sources.filter((_, i) => !map.sourcesContent?.[i]).map((source) => [path, source])
-  })
-  return [...named, ...sources]
-    .filter(([path, target]) => !existsSync(join(dirname(path), target)))
-    .map(([path, target]) => `${relative(folder, path)} → ${target}`)
+/** The sources of the library, the maps, and the files that name a map. Only the examples are TypeScript. */
+export const sourcesAndMaps = (folder) => {
+  const namesMap = (path) => /^\/\/# sourceMappingURL=/m.test(readFileSync(path, 'utf8'))
+  const sources = filesIn(folder, '.ts').filter((path) => !path.endsWith('.d.ts') && !path.startsWith(join(folder, 'examples')))
+  const built = ['.js', '.cjs', '.d.ts'].flatMap((ending) => filesIn(folder, ending))
+  return [...sources, ...filesIn(folder, '.map'), ...built.filter(namesMap)].map((path) => relative(folder, path))
 }

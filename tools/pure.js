@@ -35,7 +35,7 @@ const marksIn = (statement) => {
   return values.filter(mayRunCode).map((node) => ({ node, marked: pureCall(`(${node.getText()})`) }))
 }
 
-/** The same module, in which each such constant or class is made by one marked call. All code stays on its line. */
+/** The same module, in which each such constant or class is made by one marked call. */
 export const markPure = (text) =>
   ts
     .createSourceFile('module.ts', text, ts.ScriptTarget.Latest, true)

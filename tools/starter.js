@@ -134,7 +134,8 @@ export const checkStarter = async (name, tarball, freeBase, Running) => {
   const npm = (...args) => run(project, { SEEDS: '1' }, 'npm', ...args)
   try {
     await copy(project, tarball)
-    await npm('install', '--prefer-offline', '--no-audit', '--no-fund', tarball)
+    const { stderr } = await npm('install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=warn', tarball)
+    assert.doesNotMatch(stderr, /warn/i)
     addFeature(project)
     assert.match((await npm('test')).stdout, new RegExp(` pass ${tests}\\b`))
     const port = (await freeBase()) + 1
