@@ -1,6 +1,7 @@
 import { InvalidOption } from './invalidOption.js'
 import { isBytes, isObject, shown } from './kind.js'
 import { checkNames } from './names.js'
+import { isTemporal, kindWithAdvice } from './temporal.js'
 
 /** Throws `InvalidOption` if the value of the option `name` cannot work. */
 export type Check = (name: string, value: unknown) => void
@@ -13,7 +14,9 @@ export const check = <O extends object>(options: O, checks: { readonly [Name in 
 export const must =
   (what: string, holds: (value: unknown) => boolean): Check =>
   (name, value) => {
-    if (!holds(value)) throw new InvalidOption(name, `must be ${what}, not ${shown(value)}`)
+    if (holds(value)) return
+    const given = name.endsWith('Ms') && isTemporal(value) ? kindWithAdvice(value) : shown(value)
+    throw new InvalidOption(name, `must be ${what}, not ${given}`)
   }
 
 export const isWhole = (value: unknown): value is number => Number.isSafeInteger(value)

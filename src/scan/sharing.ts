@@ -1,5 +1,6 @@
 import { freeze, type Patch } from 'immer'
 import { classOf } from '../options/kind.js'
+import { isSameTemporal } from '../options/temporal.js'
 import { changedItems, changedKeys, manyParts } from '../store/values/changedParts.js'
 import { gapsBetween } from '../store/values/gaps.js'
 import type { State } from '../store/values/state.js'
@@ -32,7 +33,7 @@ export const shareParts = <S>(previous: unknown, next: S, isNew = false): S => {
   if (typeof next !== 'object' || (previous === next && !isNew) || classOf(previous) !== classOf(next)) return next
   const before = partsOf(previous)
   const after = partsOf(next)
-  if (before === null || after === null) return next
+  if (before === null || after === null) return !isNew && isSameTemporal(previous, next) ? (previous as S) : next
   const former = new Map(before)
   const shared = after.map(([key, part]) => [key, shareParts(former.get(key), part)] as const)
   const isEqual =

@@ -321,8 +321,8 @@ const encodePayload = (codec: AnyReducer['codec'], payload: unknown): either.Eit
 }
 
 /** Why a value cannot be replicated; null if it can. It may be `undefined` as a whole, and is then left out. */
-const whyNotReplicable = (value: unknown, path: string, asJson = true): string | null => {
-  const flaw = value === undefined ? null : findFlaw(value, path, asJson)
+const whyNotReplicable = (value: unknown, path: string, rules: LogRules = newestRules): string | null => {
+  const flaw = value === undefined ? null : findFlaw(value, path, supports(rules, 'jsonValues'), supports(rules, 'changes'))
   return flaw === null ? null : describeFlaw(flaw)
 }
 
@@ -336,7 +336,7 @@ const copyCommand = (type: string, payload: unknown, maxBytes: number): StoreCom
 const copyReply = (returned: Answer<unknown, unknown> | Decline<unknown>, rules: LogRules): Reply => {
   const { value } = returned
   const isDeclined = isDecline(returned)
-  const flaw = whyNotReplicable(value, isDeclined ? 'the reason' : 'the answer', supports(rules, 'jsonValues'))
+  const flaw = whyNotReplicable(value, isDeclined ? 'the reason' : 'the answer', rules)
   if (flaw !== null) throw new Error(flaw)
   const text = minJsonLength(value, maxReplyLength) > maxReplyLength ? null : toJson({ isDeclined, value })
   if (text === null || text.length > maxReplyLength)

@@ -15,7 +15,7 @@ export const headOf = (key: unknown): string => {
 
 /** The JSON of a program's row. Throws if it cannot be replicated. `table` names the table in the error. */
 export const jsonOfRow = (table: string, key: string, row: unknown, asJson = !hasFormerReads()): string => {
-  const flaw = findFlaw(row, '', asJson)
+  const flaw = findFlaw(row, '', asJson, asJson) // Both came with the same format.
   if (flaw !== null) throw new TypeError(describeFlaw({ ...flaw, path: `${table}[${JSON.stringify(key)}]${flaw.path}` }))
   return stateToJson(row)
 }

@@ -1,3 +1,5 @@
+import { temporalAdvice } from '../../options/temporal.js'
+
 /* Which values can be replicated: JSON values and bytes. */
 
 /** A part of a value that a store cannot replicate, and its path. */
@@ -17,23 +19,24 @@ export const describeFlaw = ({ path, what }: Flaw): string => `${path} is ${what
 /**
  * The first part of `value` that is neither JSON nor a `Uint8Array`; null if there is none. A copy of such a part would
  * be another value, so a restored server would differ from the others. With `asJson`, a field that is `undefined` and
- * -0 are none: the caller takes the value's JSON, in which they are absent and 0.
+ * -0 are none: the caller takes the value's JSON, in which they are absent and 0. Under a former format each replica
+ * stores the message, so its wording stays, and `advises` is false.
  */
-export const findFlaw = (value: unknown, path: string, asJson = false): Flaw | null => {
-  const flaw = flawBelow(value, 0, asJson)
+export const findFlaw = (value: unknown, path: string, asJson = false, advises = true): Flaw | null => {
+  const flaw = flawBelow(value, 0, asJson, advises)
   return flaw && { ...flaw, path: path + flaw.path }
 }
 
 /** The path is made on the way back, since most values have no flaw. */
-const flawBelow = (value: unknown, depth: number, asJson: boolean): Flaw | null => {
-  const what = asJson && value === 0 ? null : whatIsUnfit(value, depth)
+const flawBelow = (value: unknown, depth: number, asJson: boolean, advises: boolean): Flaw | null => {
+  const what = asJson && value === 0 ? null : whatIsUnfit(value, depth, advises)
   if (what !== null) return { path: '', what }
   if (typeof value !== 'object' || value === null || isBytes(value)) return null
   for (const key of Array.isArray(value) ? value.keys() : ownKeysOf(value)) {
     const unfit = whatIsUnfitKey(key)
     if (unfit !== null) return { path: '', what: unfit }
     const part: unknown = Reflect.get(value, key)
-    const flaw = asJson && part === undefined && typeof key === 'string' ? null : flawBelow(part, depth + 1, asJson)
+    const flaw = asJson && part === undefined && typeof key === 'string' ? null : flawBelow(part, depth + 1, asJson, advises)
     if (flaw !== null) return { ...flaw, path: stepOf(key as string | number) + flaw.path }
   }
   return Array.isArray(value) && hasNames(value) ? { path: '', what: arrayWithNames } : null
@@ -44,7 +47,7 @@ const ownKeysOf = (value: object): ReadonlyArray<PropertyKey> =>
   Object.getOwnPropertySymbols(value).length === 0 ? Object.getOwnPropertyNames(value) : Reflect.ownKeys(value)
 
 /** What a value is, if it cannot be replicated whatever its parts are. Else null. */
-export const whatIsUnfit = (value: unknown, depth: number): string | null => {
+export const whatIsUnfit = (value: unknown, depth: number, advises: boolean): string | null => {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return null
   if (Object.is(value, -0)) return '-0'
   if (typeof value === 'number') return Number.isFinite(value) ? null : String(value)
@@ -55,7 +58,8 @@ export const whatIsUnfit = (value: unknown, depth: number): string | null => {
   if (Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null) return null
   const tag: unknown = Reflect.get(value, Symbol.toStringTag)
   if (tag === 'Table') return misplacedTable
-  return tag === 'Selection' ? 'a selection of rows, and no list of them' : `an object of the class ${prototype.constructor.name}`
+  if (tag === 'Selection') return 'a selection of rows, and no list of them'
+  return `an object of the class ${prototype.constructor.name}${advises ? temporalAdvice(value) : ''}`
 }
 
 /** The same for an object that has this key. */

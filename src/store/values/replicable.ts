@@ -87,7 +87,7 @@ class Walk {
     // The draft of a row belongs to no slice, so immer leaves it in.
     const next: unknown = isDraft(given) ? currentOf(given as object) : given
     if (next === 0 && supports(options, 'jsonValues')) return this.#countReplacement(before, 0)
-    refuse(whatIsUnfit(next, path.length))
+    refuse(whatIsUnfit(next, path.length, supports(options, 'changes')))
     if (typeof next !== 'object' || next === null) return this.#countReplacement(before, next)
     if (isBytes(next)) return this.#countReplacement(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
     const restored = Array.isArray(next) ? this.#visitArray(before, next) : this.#visitRecord(before, next as AnyRecord)

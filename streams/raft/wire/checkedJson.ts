@@ -14,9 +14,11 @@ export interface IoTsCodec<A> {
   readonly decode: (json: unknown) => { readonly _tag: 'Left' } | { readonly _tag: 'Right'; readonly right: A }
 }
 
-/** Values as JSON. Both functions throw a `TypeError` that says what does not fit. */
+/** Values as JSON. Each function throws a `TypeError` that says what does not fit. */
 export interface CheckedJson {
   readonly write: (value: unknown) => string
+  /** It also refuses a time that `read` would give as a string, as `t.unknown` does. */
+  readonly writeCommand: (value: unknown) => string
   readonly read: (text: string) => unknown
 }
 
@@ -27,15 +29,19 @@ export interface CheckedJson {
 export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): CheckedJson => {
   if (isIoTs(schema)) {
     const read = (text: string): unknown => decodedBy(schema, parseJson(text))
-    const write = (value: unknown): string => {
-      const text = jsonOf(encodedBy(schema, value))
-      read(text) // `encode` checks nothing, and each reader would fail.
-      return text
-    }
-    return { write, read }
+    const restore = (text: string): unknown => encodedBy(schema, read(text))
+    const writing =
+      (refused: 'None' | 'Times') =>
+      (value: unknown): string => {
+        const text = jsonOf(encodedBy(schema, value), refused, restore)
+        read(text) // `encode` checks nothing, and each reader would fail.
+        return text
+      }
+    return { write: writing('None'), writeCommand: writing('Times'), read }
   }
   if (!isStandardSchema(schema)) throw new InvalidOption('schema', 'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec')
-  return { write: (value) => jsonOf(outputOf(schema, value), 'All'), read: parseJson }
+  const write = (value: unknown): string => jsonOf(outputOf(schema, value), 'All')
+  return { write, writeCommand: write, read: parseJson }
 }
 
 /** A schema of zod has `encode` and `decode` too. */

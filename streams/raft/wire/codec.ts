@@ -47,8 +47,9 @@ export const utf8: Codec<string> = {
 
 /**
  * Any JSON value. A value whose contents JSON would lose is a `TypeError`: `NaN`, a `Map`, a `Set`, a `Uint8Array`,
- * `undefined` in an array. A value with `toJSON` arrives as what that returns, but `propose` refuses a `Date`. Methods
- * and fields that are `undefined` are left out. The type of what is decoded is not checked.
+ * `undefined` in an array. A value with `toJSON` arrives as what that returns, but `propose` refuses a `Date` and
+ * each value of `Temporal`. Methods and fields that are `undefined` are left out. The type of what is decoded is not
+ * checked.
  *
  * @example
  * createRaft({ id: 'n1', network, storage, codec: json<{ add: number }>() })
@@ -75,33 +76,29 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
 // eslint-disable-next-line @typescript-eslint/unified-signatures -- a Standard Schema must be tried before this one
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
-  const codec = schema === undefined ? plainJson() : jsonBy(checkedJson(schema))
+  const { write, writeCommand, read } = schema === undefined ? plainJson : checkedJson(schema)
+  const codec: Codec<unknown> = { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) }
   schemas.set(codec, schema ?? null)
+  forCommands.set(codec.encode, { encode: (command) => encodeUtf8(writeCommand(command)) })
   return codec
 }
 
-const plainJson = (): Codec<unknown> => ({ encode: encodeJson, decode: (command) => parseJson(decodeUtf8(command)) })
-
-const jsonBy = ({ write, read }: CheckedJson): Codec<unknown> => ({
-  encode: (value) => encodeUtf8(write(value)),
-  decode: (command) => read(decodeUtf8(command)),
-})
+const plainJson: CheckedJson = { write: jsonOf, writeCommand: (value) => jsonOf(value, 'Times'), read: parseJson }
 
 const schemas = /* @__PURE__ */ new WeakMap<object, unknown>()
 
 /** The schema of a codec that `json` has made, or null if it has none. A copy may do more, so it gives undefined. */
 export const schemaOf = (codec: object): unknown => schemas.get(codec)
 
-const encodeJson = (value: unknown): Uint8Array => encodeUtf8(jsonOf(value))
+/** What `propose` uses in place of each `encode` that `json` has made. */
+const forCommands = /* @__PURE__ */ new WeakMap<object, Pick<Codec<unknown>, 'encode'>>()
 
 /**
- * `commandBytes` for `propose`. A `Date` would reach the reducer as a string, whose comparison with a number is always
- * false. `json()` itself takes one, because programs also encode their snapshots with it.
+ * `commandBytes` for `propose`. A `Date` or an `Instant` would reach the reducer as a string, whose comparison with a
+ * number is always false. `json()` itself takes one, because programs also encode their snapshots with it.
  */
 export const proposedBytes = <C>(codec: Codec<C>, command: C): Uint8Array =>
-  commandBytes<C>(codec.encode === encodeJson ? withoutDates : codec, command)
-
-const withoutDates: Pick<Codec<unknown>, 'encode'> = { encode: (command) => encodeUtf8(jsonOf(command, 'Dates')) }
+  commandBytes<C>(forCommands.get(codec.encode) ?? codec, command)
 
 /**
  * The bytes of a command, for the log. They are a copy: the caller may use its own again, and the leader decodes the

@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { classOf } from '../../../src/options/kind.js'
+import { isTemporal } from '../../../src/options/temporal.js'
 import { synchronous } from '../synchronous.js'
 import { Window } from './window.js'
 
@@ -10,7 +11,7 @@ export interface Answer<R> {
   readonly result: R
 }
 
-/** Compares objects by their contents, at any depth: also bytes, a `Map`, a `Set`, a `Date` and an `Error`. */
+/** Compares objects by their contents, at any depth: also bytes, a `Map`, a `Set`, a time and an `Error`. */
 export const sameValue = (a: unknown, b: unknown): boolean => {
   if (Object.is(a, b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
@@ -38,7 +39,7 @@ const contentsOf = (value: object): unknown => {
     case 'Promise':
       return Symbol('unknown yet')
     default:
-      return null
+      return isTemporal(value) ? value.toJSON() : null
   }
 }
 

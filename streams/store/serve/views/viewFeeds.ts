@@ -1,4 +1,4 @@
-import { isDeepStrictEqual } from 'node:util'
+import { isDeepStrictEqual, types } from 'node:util'
 import { EMPTY, ignoreElements, interval, type Observable, tap } from 'rxjs'
 import { createStateCompleter } from '../../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
@@ -15,6 +15,7 @@ import type { TunedServeStore, User } from '../options.js'
 import { Evaluator, type PagePrincipal } from './evaluator.js'
 import { Serializer } from './serializer.js'
 import { type FeedContext, ViewFeed } from './viewFeed.js'
+import { isTemporal } from '../../../../src/options/temporal.js'
 
 /** A warning is given when one change reruns this many views without changing their results. */
 const maxWastedRuns = 100
@@ -134,7 +135,20 @@ export class ViewFeeds implements Feeds, FeedContext {
 
 /**
  * Two tokens of one user may give different rights. Their expiry times are ignored. An instance of a class may hide its
- * rights.
+ * rights, and `isDeepStrictEqual` takes any two values of one class of `Temporal` for equal.
  */
-const hasSameRights = (a: User | null, b: User | null): boolean =>
-  a === b || (isPlainObject(a!) && isPlainObject(b!) && isDeepStrictEqual({ ...a, expiresAt: 0 }, { ...b, expiresAt: 0 }))
+const hasSameRights = (a: User | null, b: User | null): boolean => {
+  if (a === b) return true
+  const [ours, theirs] = [a, b].map((user) => ({ ...user, expiresAt: 0 }))
+  return isPlainObject(a!) && isPlainObject(b!) && isDeepStrictEqual(ours, theirs) && !holdsTemporal(ours)
+}
+
+const holdsTemporal = (root: unknown): boolean => {
+  const parts = new Set([root]) // It ends a cycle, and its loop also visits what is added.
+  for (const part of parts) {
+    if (isTemporal(part)) return true
+    if (typeof part !== 'object' || part === null) continue
+    for (const inner of types.isMap(part) || types.isSet(part) ? part : Object.values(part)) parts.add(inner)
+  }
+  return false
+}

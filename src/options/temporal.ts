@@ -1,0 +1,25 @@
+import { classOf, kindOf } from './kind.js'
+
+/** Some builds of Node 26 and some browsers have no global `Temporal`, so its values are known by their tag. */
+export const isTemporal = (value: unknown): value is { readonly toJSON: () => string } =>
+  typeof value === 'object' && classOf(value).startsWith('Temporal.')
+
+/** A `Duration` of 1,500 milliseconds has the same text as one of 1.5 seconds, but other values in these fields. */
+const blurredFields = ['seconds', 'milliseconds', 'microseconds']
+
+/** True for two values of `Temporal` of which each can stand for the other, because neither can change. */
+export const isSameTemporal = (a: unknown, b: unknown): boolean =>
+  isTemporal(a) &&
+  isTemporal(b) &&
+  classOf(a) === classOf(b) &&
+  a.toJSON() === b.toJSON() &&
+  blurredFields.every((field) => Reflect.get(a, field) === Reflect.get(b, field))
+
+/** For a message that refuses a value of `Temporal`: what to write in its place. Empty for any other value. */
+export const temporalAdvice = (value: unknown): string => {
+  if (!isTemporal(value)) return ''
+  return ` (write its ${'epochMilliseconds' in value ? 'epochMilliseconds' : 'total' in value ? "total('milliseconds')" : 'toString()'})`
+}
+
+/** `kindOf`, with that advice. */
+export const kindWithAdvice = (value: unknown): string => kindOf(value) + temporalAdvice(value)
