@@ -1,16 +1,8 @@
 import { BrandedError } from '../../brandedError.js'
-
-/** Milliseconds since 1970, or a `Date`. */
-export type ArchiveTime =
-  | number
-  | {
-      /** Returns the milliseconds since 1970. */
-      getTime(): number
-    }
+import type { Time } from '../../options/time.js'
 
 /** A moment in an archive: before the entry of a change's position, at a time, after an entry, or at the end. */
-export type ArchiveMoment =
-  { readonly before: string } | { readonly at: ArchiveTime } | { readonly index: number } | { readonly latest: true }
+export type ArchiveMoment = { readonly before: string } | { readonly at: Time } | { readonly index: number } | { readonly latest: true }
 
 /**
  * Why an archive cannot answer. `candidates` are moments that you can ask for instead, and `problem` is the message

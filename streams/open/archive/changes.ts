@@ -1,5 +1,6 @@
 import { fn, list, optional, text } from '../../../src/options/checks.js'
-import { ArchiveError, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { parseTime, type Time } from '../../../src/options/time.js'
+import { ArchiveError } from '../../../src/store/archive/archiveError.js'
 import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/archive/changedRows.js'
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, isBeginning, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
@@ -8,7 +9,7 @@ import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/changes/position.js'
 import { changesIn, type TimedChange } from '../../store/read/changes.js'
-import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
+import { checkPosition, gapError, migrationError, parsePosition, positionOf, readBaseFor } from './moments.js'
 import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'
 import { followUntimed } from './untimed.js'
 
@@ -17,9 +18,9 @@ export interface ArchiveChangesOptions extends WaitOptions {
   /** Begins after the change with this position. */
   readonly after?: string | undefined
   /** Selects changes from this time on. */
-  readonly since?: ArchiveTime | undefined
+  readonly since?: Time | undefined
   /** Selects changes up to and including this time or position, and approximate ones that may be that early. */
-  readonly until?: ArchiveTime | string | undefined
+  readonly until?: Time | string | undefined
   /** Selects the commands of this user. */
   readonly user?: string | undefined
   /** Selects commands whose type begins with this text. */

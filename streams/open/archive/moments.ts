@@ -1,6 +1,7 @@
 import { must, record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { parseTime } from '../../../src/options/time.js'
+import { ArchiveError, type ArchiveMoment } from '../../../src/store/archive/archiveError.js'
 import { timeOfEntry } from '../../../src/store/archive/contents.js'
 import {
   type ArchiveRange,
@@ -30,15 +31,6 @@ export const parsePosition = (name: string, text: unknown): Position => {
   } catch {
     throw new InvalidOption(name, 'must be the position of a change, such as 0000000000000042@7.9f3a21bc')
   }
-}
-
-/** Throws `InvalidOption`. */
-export const parseTime = (name: string, time: ArchiveTime): number => {
-  must('a Date, or milliseconds since 1970', (value) => value !== null && typeof value !== 'string' && Number.isFinite(Number(value)))(
-    name,
-    time,
-  )
-  return Number(time)
 }
 
 /** Throws if the archive has another entry in the place of a position. */

@@ -1,4 +1,5 @@
 import { kindOf } from '../../../src/options/kind.js'
+import { millisecondsOf } from '../../../src/options/time.js'
 import type { TickAfter } from '../../../src/store/log/plans.js'
 import { failureText } from './runs.js'
 
@@ -21,12 +22,13 @@ export const ownPlanOf = (
   }
   return (ms) => {
     try {
-      const at = next(ms)
-      if (at === null) return Infinity
-      if (typeof at === 'number' && Number.isFinite(at) && at > ms) return at
+      const given = next(ms)
+      if (given === null) return Infinity
+      const at = millisecondsOf(given)
+      if (Number.isFinite(at) && at > ms) return at
       return fail(
         ms,
-        `it gave ${typeof at === 'number' ? at : kindOf(at)}. Return null, or a later time than its argument in milliseconds.`,
+        `it gave ${Number.isNaN(at) ? kindOf(given) : at}. Return null, or a later time than its argument: milliseconds, a Date or an Instant.`,
       )
     } catch (error) {
       return fail(ms, failureText(error))

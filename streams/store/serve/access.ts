@@ -21,6 +21,7 @@ import { checkUser } from '../../../src/store/format/users.js'
 import { ignoreRejection } from '../../../src/store/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
 import { messageOf, unlessThrown } from '../../../src/thrown.js'
+import { millisecondsOf } from '../../../src/options/time.js'
 
 /** Reports that a function of the program has failed. */
 export type ReportError = (what: string, error: unknown) => void
@@ -137,9 +138,9 @@ export class Access {
       const { view, mayDispatch } = this.options
       if (view === undefined || mayDispatch === undefined)
         throw new TypeError('With users, give `serveStore` a `view` and `mayDispatch`. `(state) => state` and `() => true` allow all.')
-      const { expiresAt } = user
+      const expiresAt = expiryOf(user)
       if (expiresAt !== undefined && (!Number.isFinite(expiresAt) || (expiresAt < in1973 && this.now() > in1973)))
-        throw new TypeError('`expiresAt` must be a number of milliseconds since 1970. The `exp` of a JWT has seconds.')
+        throw new TypeError('`expiresAt` must be a Date, an Instant or milliseconds since 1970. The `exp` of a JWT has seconds.')
       return expiresAt !== undefined && expiresAt <= this.now() ? refused : { _tag: 'Granted', user }
     } catch (error) {
       this.report('`authenticate` has named a user, and the page is refused', messageOf(error))
@@ -148,7 +149,7 @@ export class Access {
   }
 
   private expiry(verdict: Verdict): Observable<Verdict> {
-    const expiresAt = verdict._tag === 'Granted' ? verdict.user?.expiresAt : undefined
+    const expiresAt = verdict._tag === 'Granted' ? expiryOf(verdict.user) : undefined
     if (expiresAt === undefined) return EMPTY
     return timer(Math.max(0, expiresAt - this.now()), this.options.scheduler).pipe(map(() => refused))
   }
@@ -170,3 +171,5 @@ const withoutToken = (error: unknown, token: string | null): string => {
 
 /** A smaller time is one in seconds. */
 const in1973 = 1e11
+
+const expiryOf = (user: User | null): number | undefined => (user?.expiresAt === undefined ? undefined : millisecondsOf(user.expiresAt))

@@ -1,11 +1,15 @@
 import type { TableOf } from '../../../src/store/values/tableTypes.js'
+import type { Time } from '../../../src/options/time.js'
 
 /** A user, as `authenticate` names one. Add what your `view` and `mayDispatch` need, such as roles. */
 export interface User {
   /** Reducers get it as `user`. It has 1 to 256 characters. */
   readonly id: string
-  /** When the token ends, in milliseconds since 1970. The connection ends then, and the page asks for a new token. */
-  readonly expiresAt?: number | undefined
+  /**
+   * When the token ends: milliseconds since 1970, a `Date` or an `Instant`. The connection ends then, and the page asks
+   * for a new token.
+   */
+  readonly expiresAt?: Time | undefined
 }
 
 /**

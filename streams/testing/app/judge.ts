@@ -1,5 +1,6 @@
 import { fn, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { parseTime } from '../../../src/options/time.js'
 import type { State } from '../../../src/store/values/state.js'
 import { warn } from '../../base/warn.js'
 import type { AnyApp } from './application.js'
@@ -15,9 +16,11 @@ import { type Failure, isWarning } from './story.js'
 const ofWholeRuns: ReadonlyArray<StoreRule> = ['checked nothing', 'real I/O']
 
 /** Runs a seed twice, and shrinks it if it fails. */
-export const judge = async (seed: number, app: () => AnyApp, options: SimulateStoreOptions): Promise<SimulatedStore<State>> => {
+export const judge = async (seed: number, app: () => AnyApp, asked: SimulateStoreOptions): Promise<SimulatedStore<State>> => {
   whole(0)('seed', seed)
   fn('app', app)
+  // A failure prints the options as JSON.
+  const options = asked?.startsAt === undefined ? asked : { ...asked, startsAt: parseTime('startsAt', asked.startsAt) }
   const run = (given: SimulateStoreOptions, lineBudget?: number): Promise<Outcome> =>
     runOnce(seed, app, tunedOptions(given), undefined, lineBudget)
   const first = await run(options)
@@ -65,6 +68,7 @@ const difference = (first: Outcome, second: Outcome): Omit<Failure, 'atMs'> => {
   const at = a.findIndex((line, i) => line !== b[i])
   const message = [
     'The same seed gave another run the second time. Make all variables and fakes inside the function that returns the application, and take time and random numbers from the globals.',
+    '`throttle` of `node:util` reads a clock that no simulation can replace: use `throttleTime` of RxJS, or your own timers.',
     ofIds,
     ...(at < 0
       ? ['From the first state to the second:', differenceText(first.result.state, second.result.state)]

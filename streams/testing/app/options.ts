@@ -1,4 +1,5 @@
 import type { networkFaults } from '../simulate/faults/network.js'
+import type { Time } from '../../../src/options/time.js'
 
 /** The faults of `simulateStore`, and the actions of its simulated operator (docs/simulate-store-reference.md). */
 export type StoreFaultName =
@@ -34,8 +35,11 @@ export interface SimulateStoreOptions {
   readonly idleMs?: number
   /** How long the last visits may take, and then `eventually`. Default 3,600,000: an hour. */
   readonly eventuallyMs?: number
-  /** The wall clock at the beginning, in milliseconds since 1970. Default: noon UTC on 1 January 2030. */
-  readonly startsAt?: number
+  /**
+   * The wall clock at the beginning: milliseconds since 1970, a `Date` or an `Instant`. Default: noon UTC on
+   * 1 January 2030.
+   */
+  readonly startsAt?: Time
   /** The most by which `wrongClock` sets a clock forward or back. Default 60,000. */
   readonly maxClockErrorMs?: number
   /** The most runs that shrink a failure. Default 60. */

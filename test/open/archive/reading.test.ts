@@ -45,6 +45,7 @@ describe('a whole archive', () => {
   it('finds a moment by its time', async () => {
     for (const index of [founded, renamed, deleted, cleared]) {
       expect(plain(await archive.stateAt({ at: new Date(timeAt(index)) }))).toEqual(truthAt(index))
+      expect(plain(await archive.stateAt({ at: Temporal.Instant.fromEpochMilliseconds(timeAt(index)) }))).toEqual(truthAt(index))
       expect(plain(await archive.stateAt({ at: timeAt(index) - 1 }))).toEqual(truthAt(index - 1))
     }
     await expect(archive.stateAt({ at: timeAt(cleared) + 1 })).rejects.toMatchObject({ candidates: [{ latest: true }] })

@@ -150,9 +150,20 @@ describe('a schedule', () => {
   })
 
   it.each([
+    ['a Date', (ms: number) => new Date(ms)],
+    ['an Instant', (ms: number) => Temporal.Instant.fromEpochMilliseconds(ms)],
+    ['a ZonedDateTime', (ms: number) => Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO('Europe/Berlin')],
+  ])('takes %s from `next`', (_, timeOf) => {
+    const { cluster, warned, times } = scheduled({ next: (after) => timeOf((Math.floor(after / 10_000) + 1) * 10_000) })
+    cluster.run(35_000)
+    expect([times(), warned]).toEqual([[10, 20, 30], []])
+  })
+
+  it.each([
     ['throws', () => JSON.parse('{') as never, 'JSON'],
     ['gives no later time', (after: number) => after, 'it gave 30000'],
-    ['gives a Date', (after: number) => new Date(after + 1) as never, 'a later time than its argument'],
+    ['gives a day', () => Temporal.PlainDate.from('2030-01-01') as never, 'a Temporal.PlainDate. Return null, or a later time'],
+    ['gives an invalid Date', () => new Date(NaN), 'a later time than its argument'],
   ])('goes on after a `next` that %s once, and reports the time that it has passed over', (_, wrong, sentence) => {
     const next = (after: number) => (after === 30_000 ? wrong(after) : (Math.floor(after / 10_000) + 1) * 10_000)
     const { cluster, warned, events, times } = scheduled({ next })
@@ -257,6 +268,15 @@ describe('claimTick', () => {
     expect(last(cluster.leader().raft.role$)).toBe('Leader')
   })
 
+  it('takes an Instant for the same time as its milliseconds', async () => {
+    const cluster = storeCluster({ counter })
+    cluster.startAll()
+    cluster.run(1_000)
+    const claims = [Temporal.Instant.fromEpochMilliseconds(500), 500, 501].map((at) => cluster.leader().claimTick('job', at))
+    cluster.run(100)
+    expect(await Promise.all(claims)).toEqual([true, false, true])
+  })
+
   it('is bounded and cancellable without a leader, and checks its arguments', async () => {
     const store = storeCluster({ counter }, { maxPending: 1 }).start('n1')
     const controller = new AbortController()
@@ -265,7 +285,7 @@ describe('claimTick', () => {
     controller.abort('enough')
     await expect(waiting).rejects.toMatchObject({ mayBeApplied: true, cause: 'enough' })
     await expect(store.claimTick('job', new Date('soon'))).rejects.toThrow('at:')
-    for (const at of [null, [], '5'])
+    for (const at of [null, [], '5', Temporal.PlainDate.from('2030-01-01')])
       await expect(store.claimTick('job', at as never, { signal: AbortSignal.abort() })).rejects.toThrow('at: must be a Date')
     await expect(store.claimTick('', 1)).rejects.toThrow('name:')
   })

@@ -42,6 +42,28 @@ describe('a view', () => {
     expect(ben.tap.said).toHaveLength(1)
   })
 
+  it('differs for two tokens of one user that differ only in an Instant', async () => {
+    const { open, store } = await app({
+      authenticate: (token) => ({
+        id: 'ann',
+        paid: new Map([['notes', { until: Temporal.Instant.fromEpochMilliseconds(Number(token)) }]]),
+      }),
+      view: (state, user) => {
+        const { paid } = user as never as { paid: Map<string, { until: Temporal.Instant }> }
+        return { notes: state.notes.slice(0, paid.get('notes')!.until.epochMilliseconds) }
+      },
+    })
+    const short = open('1')
+    await short.is('Following')
+    const long = open('2')
+    await long.is('Following')
+    for (const text of ['free', 'secret']) await store.dispatch(notes.added(text)).result()
+    await long.shows('free', 'secret')
+    await short.dispatch(notes.added('last')).result()
+    expect(textsOf(short.getState())).toEqual(['free'])
+    expect(short.tap.heard).not.toContain('secret')
+  })
+
   it('that throws ends the pages of its user, is reported, and says nothing to them', async () => {
     const view: typeof access.view & {} = (state, user, context) => {
       if (user!.id === 'ben' && state.notes.length > 0) throw new Error(`cannot show\n${state.notes[0]!.text}`)
@@ -216,6 +238,17 @@ describe('a token', () => {
     await expect(ann.is('Waiting')).resolves.toMatchObject({ reason: 'The token has ended.' })
     await turning(ann.is('Following'))
     expect(tokens).toEqual([])
+  })
+
+  it.each([
+    ['a Date', (ms: number) => new Date(ms)],
+    ['an Instant', (ms: number) => Temporal.Instant.fromEpochMilliseconds(ms)],
+  ])('may give its end as %s', async (_, timeOf) => {
+    const { open, scheduler, turning } = await timed({ authenticate: () => ({ id: 'ann', expiresAt: timeOf(500) }) })
+    const ann = open('')
+    await turning(ann.is('Following'))
+    scheduler.runUntil(500)
+    await expect(ann.is('Waiting')).resolves.toMatchObject({ reason: 'The token has ended.' })
   })
 
   it('is checked again: fewer rights shrink the view, and a revoked one ends the connection', async () => {
