@@ -96,7 +96,7 @@ const published = [
 const impure = 'src is pure: it reads no clock, no random numbers and no input, and it does not wait.'
 const differs = 'This differs between machines, so replicas would differ.'
 const purity = [
-  named('Date|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|console|fetch', impure),
+  named('Date|Temporal|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|console|fetch', impure),
   { selector: 'Identifier[name=Promise]:not(TSTypeReference > *)', message: impure },
   named('structuredClone', impure),
   member('Math', 'random', impure),
@@ -109,7 +109,7 @@ const noPlatform = named('globalThis|TextEncoder|TextDecoder|Buffer', 'src takes
 const noWeakRef = named('WeakRef', impure)
 
 const clock = 'The clocks of the machine are read in base/time/clock.ts only.'
-const noClock = [named('Date|performance', clock), member('process', 'hrtime|uptime', clock)]
+const noClock = [named('Date|Temporal|performance', clock), member('process', 'hrtime|uptime', clock)]
 const noConsole = named('console', 'The library writes to the console through `warn` only.')
 const noExit = member('process', 'exit|exitCode|abort|kill', 'The library never ends the process.')
 

@@ -8,6 +8,8 @@ const violations = [
   ['src/raft/step.ts', "import { of } from 'rxjs'", 'may import only'],
   ['src/raft/step.ts', "import { produce } from 'immer'", 'drafts in two places'],
   ['streams/raft/sinks/heartbeat.ts', 'const at = Date.now()', 'clock.ts only'],
+  ['streams/raft/sinks/heartbeat.ts', 'const at = Temporal.Now.instant()', 'clock.ts only'],
+  ['src/raft/step.ts', 'const { Now } = Temporal', 'src is pure'],
   ['streams/raft/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'", 'Take the scheduler'],
   ['streams/base/time/clock.ts', "import { hrtime } from 'node:process'", 'may import only'],
   ['streams/kv/gateway/gateway.ts', "import { request } from 'node:http'", 'may import only'],

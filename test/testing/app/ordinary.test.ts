@@ -108,6 +108,17 @@ describe('simulateStore runs ordinary code', () => {
     expect(await resultOf(work)).toEqual(drawn)
   })
 
+  it('with UUIDs of version 7, which have the time of an Instant in `startsAt`', async () => {
+    const ids: string[] = []
+    const ann = ({ dispatch }: SimulatedUser<State>) => {
+      ids.push(nodeCrypto.randomUUIDv7())
+      return dispatch(shop.placed({ id: ids.at(-1)!, total: 1 })).result()
+    }
+    const startsAt = Temporal.Instant.fromEpochMilliseconds(0x0200_0000_0000)
+    await simulateStore(1, () => ({ slices, users: { ann } }), { ...calm, startsAt })
+    expect(ids).toEqual([expect.stringMatching(/^02000000-\w{4}-7\w{3}-[89ab]\w{3}-\w{12}$/), ids[0]])
+  })
+
   it('with ids that no seed repeats, and warns once', async () => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const pool: string[] = []

@@ -220,6 +220,7 @@ describe('a run fails, and says why', () => {
     ['real I/O', '`fetch`', only(() => fetch('data:,a'))],
     ['real I/O', 'thread pool', only(() => promisify(pbkdf2)('a', 'b', 1, 8, 'sha256'))],
     ['repeatable', 'second: ', only(({ dispatch }) => dispatch(counter.added(outside++)).result())],
+    ['repeatable', '`throttle` of `node:util`', only(({ dispatch }) => dispatch(counter.added(outside++)).result())],
   ])('%s: %s', async (rule, words, app) => {
     const error = await failureOf(run(app))
     expect(error.message.replace(/\p{Cc}\[\d+m/gu, '')).toContain(words)
