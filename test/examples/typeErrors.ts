@@ -17,7 +17,7 @@ const compilerOptions = {
   moduleResolution: 'bundler',
   moduleDetection: 'force',
   target: 'es2022',
-  lib: ['es2023'],
+  lib: ['es2023', 'esnext.temporal'],
   types: ['node'],
   strict: true,
   noEmit: true,
