@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { filter, firstValueFrom, skip } from 'rxjs'
-import { scanMachine } from '../../streams/index.js'
+import { z } from 'zod'
+import { json, scanMachine } from '../../streams/index.js'
 import { openRaft, restoreReplica } from '../../streams/node.js'
 import { writeFiles } from '../raft/storage/directoryText.js'
 
@@ -15,6 +16,9 @@ import { writeFiles } from '../raft/storage/directoryText.js'
  * 1cffdff3-scan.txt has that in cluster version 7.
  *
  * f0c41f3b-scan.txt has it in version 8. Each command has an idempotency key, and the reducer answers with the sum.
+ *
+ * 916c1d61-scan.txt has that in version 9. Its error has two lines. Two commands follow: -2, which was declined with a
+ * reason of over 4 KiB, and 0 with the option `fingerprint`. Its directory typed/ has another scan, with a fast schema.
  */
 
 let root: string
@@ -69,6 +73,8 @@ it.each([
   ['1cffdff3', 'restored'],
   ['f0c41f3b', 'n1'],
   ['f0c41f3b', 'restored'],
+  ['916c1d61', 'n1'],
+  ['916c1d61', 'restored'],
 ])('the scan of %s in %s keeps its outcomes under a mended reducer', async (release, name) => {
   await unpack(release)
   const mended = await open(name, { sum: 0 })
@@ -77,13 +83,38 @@ it.each([
   await firstValueFrom(mended.close())
 })
 
-it.each(['n1', 'restored'])('the scan of 0.8.0 in %s answers a repeat from the keys in its snapshot and in its log', async (name) => {
-  await unpack('f0c41f3b')
+it.each([
+  ['f0c41f3b', 'n1'],
+  ['f0c41f3b', 'restored'],
+  ['916c1d61', 'n1'],
+  ['916c1d61', 'restored'],
+])('the scan of %s in %s answers a repeat from the keys in its snapshot and in its log', async (release, name) => {
+  await unpack(release)
   const scan = await open(name, { sum: 0 })
   const repeat = (n: number, idempotencyKey: string) => scan.propose(n, { idempotencyKey }).result()
   expect([await repeat(4, 'before the snapshot'), await repeat(10, 'käy 10')]).toEqual([4, 14])
   await expect(repeat(500, 'käy 500')).rejects.toThrow('a bug')
   await expect(repeat(-1, 'käy -1')).rejects.toThrow('negative')
   expect(await scan.readValue().result()).toEqual({ sum: 14 })
+  await firstValueFrom(scan.close())
+})
+
+it.each(['n1', 'restored'])('the scan of 916c1d61 in %s remembers a whole message, a short reason and a fingerprint', async (name) => {
+  await unpack('916c1d61')
+  const scan = await open(name, { sum: 0 })
+  const repeat = (n: number) => scan.propose(n, { idempotencyKey: `käy ${n}` }).result()
+  await expect(repeat(500)).rejects.toMatchObject({ cause: { name: 'RangeError', message: 'a bug\nin two lines' } })
+  await expect(repeat(-2)).rejects.toThrow('more than 4 KiB')
+  expect(await scan.propose(7, { idempotencyKey: 'named', fingerprint: 'order 7' }).result()).toBe(14)
+  await firstValueFrom(scan.close())
+})
+
+it('a scan of 916c1d61 with a fast schema has the rows of its snapshot and of its log', async () => {
+  await unpack('916c1d61')
+  const codec = json(z.object({ users: z.record(z.string(), z.object({ age: z.number() })) }))
+  const seed: { users: Record<string, { age: number }> } = { users: {} }
+  const stateMachine = scanMachine((state, [name, age]: [string, number]) => void (state.users[name] = { age }), seed, { codec })
+  const scan = await openRaft({ id: 'n1', peers: 'local', data: join(root, 'typed'), stateMachine, log: null })
+  expect(await scan.propose(['ben', 50]).result()).toEqual({ users: { ann: { age: 31 }, zoë: { age: 40 }, ben: { age: 50 } } })
   await firstValueFrom(scan.close())
 })

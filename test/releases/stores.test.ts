@@ -44,7 +44,8 @@ import { emptyDatabases } from '../store/serve/databases.js'
  * In dd28607e-store.txt the snapshot follows that activation, and the page has also stored the query `owned`.
  * 1ff1c22b-store.txt has the same in format 5, and 3303dfab-store.txt in format 6. The latter also has a restart
  * snapshot from before Ann's 10. To make that worth writing, Ben has paid 1 and -1 sixteen times.
- * 1cffdff3-store.txt has cluster version 7, and no restart snapshot. f0c41f3b-store.txt has the same in version 8.
+ * 1cffdff3-store.txt has cluster version 7, and no restart snapshot. f0c41f3b-store.txt has the same in version 8, and
+ * 916c1d61-store.txt in version 9.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -192,7 +193,7 @@ const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4,
 
 const withoutCode = { slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 }
 
-describe.each(['d0dd6440', 'dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b'])('a store of %s', (release) => {
+describe.each(['d0dd6440', 'dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b', '916c1d61'])('a store of %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens from its directory, and its offline page applies each pending command once', async () => {
@@ -229,39 +230,42 @@ describe('a log of commands, from d0dd6440', () => {
   }, 60_000)
 })
 
-describe.each(['dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b'])('a log of changes and a stored query, from %s', (release) => {
-  beforeEach(() => unpack(release))
+describe.each(['dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b', '916c1d61'])(
+  'a log of changes and a stored query, from %s',
+  (release) => {
+    beforeEach(() => unpack(release))
 
-  it('opens without its reducers and its migration', async () => {
-    const store = await open({ ...at('n1'), ...alone, ...withoutCode })
-    expect(await store.read(rowsOf)).toEqual(rowsWith(112))
-  }, 60_000)
+    it('opens without its reducers and its migration', async () => {
+      const store = await open({ ...at('n1'), ...alone, ...withoutCode })
+      expect(await store.read(rowsOf)).toEqual(rowsWith(112))
+    }, 60_000)
 
-  it('tells a late page that its command was applied, and that the answer has expired', async () => {
-    const store = await open({ ...at('n1'), ...alone, ...app, forgetAfterMs: 1_000 })
-    const { replica$ } = internalsOfStore(store)
-    await until(replica$, ({ sweeps }) => sweeps.last.index > 0 && sweeps.unexpired.length === 0)
-    await store[Symbol.asyncDispose]()
-    const later = await open({ ...at('n1'), ...alone, ...app })
-    const { page, reconnect } = await restoredPage(app, later)
-    const expired = { _tag: 'Reduced', answer: undefined, isExpired: true }
-    expect(await reconnect()).toMatchObject([{ event: expired }, { event: { answer: 1_112 } }])
-    expect(await later.read(rowsOf)).toEqual(rowsWith(1_112))
-    await page[Symbol.asyncDispose]()
-  }, 60_000)
+    it('tells a late page that its command was applied, and that the answer has expired', async () => {
+      const store = await open({ ...at('n1'), ...alone, ...app, forgetAfterMs: 1_000 })
+      const { replica$ } = internalsOfStore(store)
+      await until(replica$, ({ sweeps }) => sweeps.last.index > 0 && sweeps.unexpired.length === 0)
+      await store[Symbol.asyncDispose]()
+      const later = await open({ ...at('n1'), ...alone, ...app })
+      const { page, reconnect } = await restoredPage(app, later)
+      const expired = { _tag: 'Reduced', answer: undefined, isExpired: true }
+      expect(await reconnect()).toMatchObject([{ event: expired }, { event: { answer: 1_112 } }])
+      expect(await later.read(rowsOf)).toEqual(rowsWith(1_112))
+      await page[Symbol.asyncDispose]()
+    }, 60_000)
 
-  it('shows the stored result offline, and then the live one', async () => {
-    const { page, reconnect } = await restoredPage(app, await open({ ...at('n1'), ...alone, ...app }))
-    const owned$ = page.query$('owned', 'ann')
-    const stored = await until(owned$, ({ _tag }) => _tag === 'Stored')
-    expect(stored.value?.toJSON()).toEqual({ a: account(12, 'ann') })
+    it('shows the stored result offline, and then the live one', async () => {
+      const { page, reconnect } = await restoredPage(app, await open({ ...at('n1'), ...alone, ...app }))
+      const owned$ = page.query$('owned', 'ann')
+      const stored = await until(owned$, ({ _tag }) => _tag === 'Stored')
+      expect(stored.value?.toJSON()).toEqual({ a: account(12, 'ann') })
 
-    await reconnect()
-    const live = await until(owned$, ({ _tag }) => _tag === 'Live')
-    expect(live.value?.toJSON()).toEqual({ a: account(1_112, 'ann') })
-    await page[Symbol.asyncDispose]()
-  }, 60_000)
-})
+      await reconnect()
+      const live = await until(owned$, ({ _tag }) => _tag === 'Live')
+      expect(live.value?.toJSON()).toEqual({ a: account(1_112, 'ann') })
+      await page[Symbol.asyncDispose]()
+    }, 60_000)
+  },
+)
 
 it('a store of 3303dfab starts from its restart snapshot', async () => {
   unpack('3303dfab')
