@@ -34,7 +34,6 @@ export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false):
 const isDecided = ({ clientCa, users, storeUsers, openClients, insecure }: Settings): boolean =>
   (clientCa ?? users) !== undefined || [storeUsers, openClients, insecure].includes(true)
 
-/** It names variables, because the last release ignores an unknown one. So each step works before an upgrade too. */
 const openToAll = (host: string): Outcome =>
   usage(
     'Insecure',

@@ -154,7 +154,6 @@ export interface Register {
  * With `anew` another history begins, even where there is one: sessions and idempotency keys are forgotten, the
  * revision leaps ahead, and everything before it counts as compacted. This is for a log that goes on after it has lost
  * entries. `anew` may be a revision from the clock, with which that history begins if the store has not reached it.
- * That needs cluster version 9.
  */
 export interface BeginHistory {
   readonly _tag: 'BeginHistory'

@@ -1,5 +1,4 @@
 import { clockCount, countsPerMs } from '../raft/clockCount.js'
-import { type ClusterVersion, knowsHistories } from '../raft/state/version.js'
 import type { BeginHistory } from './command.js'
 import { leftBehind, noDivisions } from './division/state.js'
 import { emptyHistory } from './history.js'
@@ -21,9 +20,8 @@ const leap = 1_000_000_000
 
 const countsPerSecond = 1_000 * countsPerMs
 
-/** The field `anew` of a recovery at this time, in a cluster of this version. */
-export const anewAt = (wallMs: number, version: ClusterVersion): true | Revision =>
-  knowsHistories(version) ? revision(clockCount(wallMs)) : true
+/** The field `anew` of a recovery at this time. */
+export const anewAt = (wallMs: number): Revision => revision(clockCount(wallMs))
 
 /** True if a request names another history than that of the store. */
 export const isOther = ({ historyId }: Pick<KvStore, 'historyId'>, named: HistoryId | undefined): boolean =>

@@ -22,13 +22,10 @@ const boolean: Is<boolean> = (value) => typeof value === 'boolean'
 const taggedNotices = {
   /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
   Conditions: { rank: number, stores: boolean },
-  /** A scan's leader of 0.8.0 asks how much a voter's codec would lose of the state at `index` or later. */
-  LossWanted: { index: number },
-  Loss: { loss: number },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
   Pause: { ms: number },
-  /** The sender's last stall has ended `agoMs` ago (stalls.ts). 0.8.0 needs `handOvers`, which is 0. */
-  Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number, handOvers: number },
+  /** The sender's last stall has ended `agoMs` ago (stalls.ts). */
+  Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number },
   /** The question that follows the ballast of a round. `sentAt` is a time of its sender. */
   LinkTried: { round: number, sentAt: number },
   /** The answer repeats both. `wouldDesert` is true if its sender would help to replace the leader. */

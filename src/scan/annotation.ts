@@ -9,7 +9,7 @@ import type { SeedHistory } from './fields.js'
 
 /**
  * Why a command with an idempotency key has not reached the reducer. `Late`: the key of an earlier attempt may have
- * expired. `UnknownKey` answers an inquiry.
+ * expired. `UnknownKey` answers an inquiry. Only an entry of 0.8.0 ends as `NotInForce`.
  */
 export type KeyRefusal = 'DifferentCommand' | 'TooManyKeys' | 'NotInForce' | 'Late' | 'UnknownKey'
 

@@ -31,7 +31,7 @@ export type Report =
   /** This edition of them counts in the group. */
   | { readonly _tag: 'UsersTaken'; readonly group: number; readonly edition: number }
 
-/** The replica whose leader has made a report. Release 0.8.0 leaves it out, and ignores it. */
+/** The replica whose leader has made a report. The reports that releases before 0.9.0 have logged lack it. */
 export interface Reporter {
   readonly by?: { readonly group: number; readonly machine: string }
 }

@@ -188,8 +188,7 @@ describe('a store that ends its history', () => {
 describe('a history that begins at a time', () => {
   const monday = Date.UTC(2027, 0, 4)
   const { store: copy } = after([begin(h1), put('a')].map((command) => ({ caller: anonymous, command })))
-  const recovered = (from: Store, wallMs: number, version = 9): Store =>
-    after([{ caller: anonymous, command: begin(h2, anewAt(wallMs, version)) }], from).store
+  const recovered = (from: Store, wallMs: number): Store => after([{ caller: anonymous, command: begin(h2, anewAt(wallMs)) }], from).store
   const restored = (from: Store, wallMs: number): Store => endHistory(from, undefined, wallMs)
   const ways = Object.entries({ recovered, restored })
 
@@ -222,12 +221,12 @@ describe('a history that begins at a time', () => {
     expect(next!.appliedIndex).toBe(first!.appliedIndex + 1)
   })
 
-  it('is recovered by a command of the last release, until the log has version 9', () => {
-    expect([anewAt(monday, 8), recovered(copy, monday, 8).revision]).toEqual([true, copy.revision + 1_000_000_000])
+  it('leaps by a billion if a release before 0.9.0 has logged the recovery, without a time', () => {
+    expect(after([{ caller: anonymous, command: begin(h2, true) }], copy).store.revision).toBe(copy.revision + 1_000_000_000)
   })
 
   it('shows that a log is of a key/value store', () => {
-    expect(kindOfCommands([encodeRequest({ caller: anonymous, command: begin(h1, anewAt(monday, 9)) })], 9)).toBe('KeyValue')
+    expect(kindOfCommands([encodeRequest({ caller: anonymous, command: begin(h1, anewAt(monday)) })], 9)).toBe('KeyValue')
   })
 })
 

@@ -21,13 +21,11 @@ it.each(released)('%j keeps the bytes of 0.6.0', (notice, hex) => {
 
 it.each<Notice>([
   { _tag: 'Conditions', rank: 2, stores: false },
-  { _tag: 'LossWanted', index: 1 },
   { _tag: 'Pause', ms: 0 },
   { _tag: 'LinkTried', round: 0, sentAt: 1.5 },
   { _tag: 'LinkAnswered', round: 0, sentAt: 1.5, wouldDesert: true },
   { _tag: 'Desert', bytesPerMs: 1 },
   { _tag: 'Replaced', bytesPerMs: 1 },
-  { _tag: 'Loss', loss: 0 },
 ])('%j is longer than any notice without a tag', (notice) => {
   expect(encodeNotice(notice).length).toBeGreaterThanOrEqual(32)
   expect(decodeNotice(encodeNotice(notice))).toEqual(notice)

@@ -72,7 +72,6 @@ export const isOfOtherHistory = (other: Status, state: AutopilotState): boolean 
   const { server, record } = state
   if (!hasData(state) || !other.hasData || founding === null || record.founding === null) return false
   if (founding.clusterId !== record.founding.clusterId) return countedPeers(state).includes(id)
-  if (committed === undefined) return false
   // Nothing commits without an only voter, so its log has every committed entry.
   const isLacking = isOnlyVoter(server) && committed.index > server.commitIndex && server.log.termAt(committed.index) !== committed.term
   return isLacking || contradicts(server, committed.index, committed.term)

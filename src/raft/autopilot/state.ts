@@ -2,7 +2,7 @@ import { type Condition, ranks } from '../conditions.js'
 import { byCodeUnit, type NodeId } from '../ids.js'
 import type { Message } from '../messages.js'
 import type { Address } from '../state/address.js'
-import { incarnationOf, type Member, membersOf, versionOf } from '../state/configuration.js'
+import { incarnationOf, type Member, membersOf } from '../state/configuration.js'
 import type { Run } from '../state/runs.js'
 import type { Server } from '../state/server.js'
 import { isFounder } from './bootstrap.js'
@@ -158,7 +158,7 @@ export const statusOf = (state: AutopilotState): Status => {
     referrals: membersOf(server.log.configuration).flatMap((member) => addressOf(state, member) ?? []),
     expelled: expelledAt(server, record.expelled),
     failureTolerance: null,
-    clusterVersion: server.commitIndex === 0 ? 1 : versionOf(server.log.configurationAt(server.commitIndex)),
+    clusterVersion: 1,
     committed: { index: server.commitIndex, term: server.log.termAt(server.commitIndex)! },
     mayVote: settings.mayVote ?? true,
     isPrompt: isPrompt(state.pace, server, now),

@@ -50,8 +50,8 @@ const Facts = t.type({
   expelled: t.readonlyArray(Incarnation),
   /** Only from a leader that hears a majority: the number of further voters that may fail. */
   failureTolerance: t.union([t.number, t.null]),
-  /** The version of its committed configuration; 1 until it knows one. Only a replica of 0.8.0 reads it. */
-  clusterVersion: t.number,
+  /** Its last committed entry, which names its history. */
+  committed: t.type({ index: LogIndex, term: Term }),
   /** False if it follows without a vote. */
   mayVote: t.boolean,
   /** True while its reads are prompt. */
@@ -73,11 +73,11 @@ const Stall = t.partial({ whyNoCommits: t.string })
 /** Only from a founder at which `rxraft found` has run: the `clusterId` of the founding that it has permitted. */
 const Permission = t.partial({ permitted: t.string })
 
-/** Its last committed entry, which names its history. Release 0.8.0 leaves it out. */
-const History = t.partial({ committed: t.type({ index: LogIndex, term: Term }) })
+/** Nobody reads this number, but release 0.9.0 refuses a status without it. */
+const Unread = t.partial({ clusterVersion: t.number })
 
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([Facts, Stall, Permission, History])
+export const Status = t.intersection([Facts, Stall, Permission, Unread])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

@@ -190,7 +190,7 @@ class ChunkedLog implements Log {
     const t = this.termAt(index)
     if (index <= this.base.index || t === null) return this
     const configuration = this.configurationAt(index)
-    // An older member would refuse a snapshot with `starts`, and servers without incarnations expect no copies.
+    // An older release would refuse a snapshot with `starts`, and servers without incarnations expect no copies.
     const keepsStarts = knowsHistories(versionOf(configuration)) && !isAnonymous(configuration)
     const base: LogBase = { index, term: t, configuration, ...(keepsStarts && { starts: startsUpTo(this, index) }) }
     const dropped = (index - this.origin) >> chunkBits

@@ -16,7 +16,7 @@ const format = 1
 const Checksum = shape.nullable(shape.number)
 
 const BaseHeader = shape.type({ cluster: shape.string, index: shape.number, term: shape.number, checksum: Checksum })
-/** A restore keeps the cluster version. Release 0.8.0 leaves it out, and ignores it. */
+/** A restore keeps the cluster version. The bases of releases before 0.9.0 lack it. */
 const Versioned = shape.type({ clusterVersion: shape.optional(shape.number) })
 export type BaseHeader = shape.TypeOf<typeof BaseHeader> & Partial<shape.TypeOf<typeof Versioned>>
 

@@ -15,7 +15,7 @@ export const missingReducerProblem = (leader: string, type: string): string =>
 
 const earlyWrite = `${notInForce}: its reducer has not read \`version\``
 
-/** It begins as the problem above does, so that 0.8.0 reports `NotInForce` too. */
+/** It begins as the problem above does, so its command ends as `NotInForce` too. */
 export const earlyWriteProblem = (type: string, part: string, version: number): string =>
   `${earlyWrite}, and ${type} writes a value into ${part} that the migration to version ${version} would change. Dispatch it again after ` +
   `the activation. To run it before, read \`version\` in the reducer, and write the former shape (docs/versions.md#run-new-code-on-the-old-state).`

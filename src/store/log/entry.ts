@@ -83,7 +83,7 @@ export type BatchKey = shape.TypeOf<typeof BatchKey>
 
 export const isSameBatch = (a: BatchKey, b: BatchKey): boolean => a.session === b.session && a.serial === b.serial && a.hash === b.hash
 
-/** A batch on its way to the leader. `isRetry`: a former leader may have got it. 0.8.0 ignores `isOfPage`. */
+/** A batch on its way to the leader. `isRetry`: a former leader may have got it. `isOfPage`: a page sent it. */
 const BatchRequest = shape.intersection([LoggedReduce, BatchKey, shape.partial({ isRetry: shape.boolean, isOfPage: shape.boolean })])
 export type BatchRequest = shape.TypeOf<typeof BatchRequest>
 

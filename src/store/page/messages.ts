@@ -115,7 +115,7 @@ export const ServerMessage = shape.union([
       /** Refuses a command beyond `maxCommandBytes`, if another option sets that limit. */
       tooLong: shape.optional(shape.string),
       queries: shape.optional(QueryLimits),
-      /** True if the page may send `Read`. A server of the last release would close the connection. */
+      /** Always true. A page of release 0.9.0 sends no `Read` without it. */
       reads: shape.boolean,
     }),
   ]),

@@ -26,8 +26,6 @@ const orNull = <C extends t.Mixed>(codec: C) => t.union([codec, t.null])
 export const Welcome = t.type({
   id: NodeId,
   cluster: t.string,
-  /** The command of 0.8.0 sends a second `Dispatch` on a connection only if it finds this. */
-  takesMore: t.literal(true),
   /** The further time that the replica gives a connection, because event loops of the cluster lag. */
   slackMs: t.number,
 })
@@ -132,13 +130,13 @@ export const Status = t.intersection([
     voters: t.readonlyArray(NodeId),
     failureTolerance: t.number,
     conditions: t.readonlyArray(t.type({ _tag: t.string, message: t.string })),
+    /** The replicas that it refuses, because they run from a copy of a directory. */
+    copies: t.readonlyArray(t.string),
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
     options: orNull(t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean, mayVote: t.boolean })),
   }),
   t.partial({
     archive: t.intersection([t.type({ problem: orNull(t.string), lagMs: t.number }), t.partial({ history: t.string })]),
-    /** The replicas that it refuses, because they run from a copy of a directory. Release 0.8.0 leaves them out. */
-    copies: t.readonlyArray(t.string),
   }),
 ])
 export type Status = t.TypeOf<typeof Status>

@@ -57,7 +57,9 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   }
   const end = (ending: Ending): void => void (socket.writable && socket.end(adminFrame(ending)))
 
-  socket.write(adminFrame({ ...welcome, takesMore: true, slackMs: options.slackMs?.() ?? 0 }))
+  // The command of release 0.9.0 refuses a welcome without `takesMore`.
+  const first = { ...welcome, takesMore: true, slackMs: options.slackMs?.() ?? 0 }
+  socket.write(adminFrame(first))
   const frames = framesOf(socket, maxRequestBytes)
   let request = requestIn(await patiently(frames.next()))
 

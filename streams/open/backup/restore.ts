@@ -4,6 +4,7 @@ import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js
 import { snapshotRef } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
+import { versionOfCopy } from '../../../src/raft/state/version.js'
 import { isBytes } from '../../../src/store/values/plain.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkNames } from '../../../src/options/names.js'
@@ -42,17 +43,12 @@ export const restoreReplica = async (
   return restoreFrom(inMemory(await bytesOf(backup)), options)
 }
 
-/**
- * A restore keeps the cluster version of its backup, so that the release which made the backup can open the result. A
- * backup that names none gets this one, which every release since 0.7.0 knows. The first leader raises it.
- */
-const unnamedVersion = 7
-
 /** The same for a backup that is open. */
 export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fileSystem = nodeFileSystem): Promise<BackupSummary> => {
   const { id, data } = directoryIn(options)
   const contents = contentsIn(file)
-  const { cluster, base, snapshot, entries, stateMachineVersion, clusterVersion: version = unnamedVersion } = contents
+  const { cluster, base, snapshot, entries, stateMachineVersion, clusterVersion } = contents
+  const version = versionOfCopy(clusterVersion)
   const configuration = { ...votersOnly([id]), version, ...(stateMachineVersion > 1 && { stateMachineVersion }) }
   const log = logFrom({ ...base, configuration }, entries)
   const source: CopySource = {
@@ -62,7 +58,7 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fil
   const clusterId = `${cluster}-${randomHex(16)}`
   const fill = (target: OpenStorage): Observable<ClusterRecord> =>
     concat(
-      copyInto(target, source, configuration, [], termOfNewHistory(log.lastTerm, version, clusterId)),
+      copyInto(target, source, configuration, [], termOfNewHistory(log.lastTerm, clusterId)),
       of({ founding: { clusterId, founders: [{ id, incarnation: target.recovered.incarnation! }] }, expelled: [] }),
     )
   const fillDirectory = (path: string): Observable<unknown> => {

@@ -5,7 +5,6 @@ import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
-import { hasOutcomes } from '../../../src/scan/lead.js'
 import { withMarks } from '../../../src/scan/marks.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
@@ -14,7 +13,6 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { ElectionWaiting } from '../server/life/electionWaiting.js'
 import { expiryDue } from './keyUpkeep.js'
 import { Leading, type LeadingOptions, type LeadingPorts } from './leading.js'
-import { lossAnswers } from './lossAnswers.js'
 import { SlowNotices } from './slowNotices.js'
 
 /**
@@ -51,7 +49,7 @@ export class Gate implements Protocol {
     this.electionWaiting = new ElectionWaiting(server, options.scheduler)
     this.notices = new SlowNotices({ server, scheduler: options.scheduler }, this.electionWaiting)
     this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices)
-    this.protocols = [this, this.notices, lossAnswers(options.scan, server)]
+    this.protocols = [this, this.notices]
   }
 
   /** The sink of the clients, behind this gate. */
@@ -94,7 +92,7 @@ export class Gate implements Protocol {
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
     this.submit(withMarks(sent, this.options.code.isUnchangedCommand))
-    if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
+    this.stepResend({ _tag: 'Forwarded', batch })
   }
 
   private readonly submit = (event: RaftEvent): void => {

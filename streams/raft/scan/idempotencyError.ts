@@ -8,7 +8,6 @@ const sentences = {
     'Another command with this idempotency key has run already, so this one was not applied. Give each command its own key. If a repeat may differ, as by the time or a new name, give the option fingerprint.',
   TooManyKeys:
     'The table of idempotency keys is full, so the command was not applied. Try again when older keys have expired, or raise idempotencyKeys.maxBytes.',
-  NotInForce: 'The cluster cannot honour idempotency keys, so the command was not applied. Finish the upgrade of rxraft.',
 }
 
 /**

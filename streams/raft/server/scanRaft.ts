@@ -126,10 +126,10 @@ export interface AppliedEarlier {
 
 /**
  * The command has not reached the reducer. `DifferentCommand`: another command with this key has run. `TooManyKeys`:
- * the table of keys is full. `NotInForce`: the cluster cannot honour keys.
+ * the table of keys is full.
  */
 export interface KeyRefused {
-  readonly _tag: 'DifferentCommand' | 'TooManyKeys' | 'NotInForce'
+  readonly _tag: 'DifferentCommand' | 'TooManyKeys'
 }
 
 /** A proposal with an idempotency key. */

@@ -20,9 +20,9 @@ import { apart } from '../../base/asyncContext.js'
  */
 export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
 
-/** A page has its own sentences: it was closed, or its server runs a release that cannot answer a page's read. */
+/** A page that was closed has its own sentence. */
 interface PageRefusal {
-  readonly _tag: 'Stopped' | 'Unsupported'
+  readonly _tag: 'Stopped'
   readonly message: string
 }
 

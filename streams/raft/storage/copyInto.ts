@@ -1,12 +1,11 @@
 import { concat, defer, EMPTY, expand, from, ignoreElements, mergeMap, type Observable, of } from 'rxjs'
-import { type Configuration, versionOf } from '../../../src/raft/state/configuration.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Persist, StoreSnapshot, Write } from '../../../src/raft/effect.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import { after, before, type LogIndex, minIndex, type Term, term, writeSeq } from '../../../src/raft/ids.js'
 import type { Log, LogBase, ReadLimit } from '../../../src/raft/state/log.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { StoredSnapshot } from '../../../src/raft/state/snapshots.js'
-import type { ClusterVersion } from '../../../src/raft/state/version.js'
 import { recoveredTerm } from './recoveredTerm.js'
 import type { OpenStorage, SnapshotStorage } from './storage.js'
 
@@ -35,9 +34,8 @@ export const copyInto = (
   currentTerm = 1, // entries have terms from 1 on
 ): Observable<never> => {
   const { log, snapshot, commitIndex } = source.recovered
-  const version = versionOf(configuration)
-  const base: LogBase = { index: log.base.index, term: recoveredTerm(log.base.term, version), configuration }
-  const lastTerm = term(Math.max(currentTerm, recoveredTerm(log.lastTerm, version)))
+  const base: LogBase = { index: log.base.index, term: recoveredTerm(log.base.term), configuration }
+  const lastTerm = term(Math.max(currentTerm, recoveredTerm(log.lastTerm)))
   const committed = minIndex(commitIndex, log.lastIndex)
   const beginning = persist({
     snapshot: snapshot === null ? null : { ...snapshot, base, keepsSuffix: false },
@@ -53,7 +51,7 @@ export const copyInto = (
   return concat(
     snapshot === null ? EMPTY : copySnapshot(target.snapshots, source.snapshots, snapshot, base),
     defer(() => target.write([beginning])),
-    copyLog(target, log, committed, version),
+    copyLog(target, log, committed),
     defer(() => target.write([more])),
   ).pipe(ignoreElements())
 }
@@ -76,13 +74,13 @@ const copySnapshot = (
     ),
   )
 
-const copyLog = (target: OpenStorage, log: Log, committed: LogIndex, version: ClusterVersion): Observable<unknown> =>
+const copyLog = (target: OpenStorage, log: Log, committed: LogIndex): Observable<unknown> =>
   of(after(log.base.index)).pipe(
     expand((firstIndex) => {
       const entries = log.from(firstIndex, batchLimit)
       if (entries.length === 0) return EMPTY
       const next = after(firstIndex, entries.length)
-      const copies = entries.map((entry) => ofAnotherCluster(entry, recoveredTerm(entry.term, version)))
+      const copies = entries.map((entry) => ofAnotherCluster(entry, recoveredTerm(entry.term)))
       const write = persist({ firstIndex, entries: copies, commitIndex: minIndex(committed, before(next)) })
       return concat(from(target.write([write])).pipe(ignoreElements()), of(next))
     }),

@@ -3,7 +3,6 @@ import { anonymous } from '../../../src/kv/command.js'
 import { anewAt } from '../../../src/kv/histories.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { type Configuration, versionOf } from '../../../src/raft/state/configuration.js'
 import { encodeRecoveryEntry } from '../../../src/store/log/entry.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
@@ -17,10 +16,10 @@ export const historyName = ({ clusterId, incarnation, group }: Identity): string
  * The commands that follow a log which may have lost entries. After them, the sessions and revisions that clients know
  * get no second meaning. Any other state machine would fail at such a command. `name` is that of `historyName`.
  */
-export const newHistory = (kind: LogKind, name: string, configuration: Configuration): ReadonlyArray<Uint8Array> => {
+export const newHistory = (kind: LogKind, name: string): ReadonlyArray<Uint8Array> => {
   if (kind === 'Store') return [encodeRecoveryEntry(randomBytes(32).toString('base64url'))]
   if (kind !== 'KeyValue') return []
   const id = historyId(createHash('sha256').update(name).digest('hex').slice(0, 16))
-  const anew = anewAt(wallNowOf(defaultClock)(), versionOf(configuration))
+  const anew = anewAt(wallNowOf(defaultClock)())
   return [encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew } })]
 }

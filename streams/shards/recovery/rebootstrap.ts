@@ -4,7 +4,7 @@ import { divisionVersion } from '../../../src/kv/division/commands.js'
 import { anewAt } from '../../../src/kv/histories.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { type Configuration, type NewVoter, stateMachineVersionOf, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { type Configuration, type NewVoter, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
 import { groupIn, type ShardMap } from '../../../src/shards/map.js'
 import { randomId } from '../../service/randomId.js'
 import { copyInto } from '../../raft/storage/copyInto.js'
@@ -27,7 +27,7 @@ export const rebootstrap = (shards: ShardMap, group: number, founder: NewVoter, 
     const source = { recovered: former.recovered, snapshots: former.snapshots! }
     const members = stateMachineVersion === 1 ? configuration : { ...configuration, stateMachineVersion }
     // The log may have lost entries. So the revisions and sessions that clients know get no second meaning.
-    const anew = encoded({ _tag: 'BeginHistory', id, anew: anewAt(wallMs, versionOf(former.recovered.log.configuration)), prefix })
+    const anew = encoded({ _tag: 'BeginHistory', id, anew: anewAt(wallMs), prefix })
     const commands = keys === 'Held' ? [anew, ...knownToMap(shards, group)] : []
     const conceding = keys === 'Held' && stateMachineVersion >= divisionVersion ? giving('ConcedeKeys', shards, group) : []
     return copyInto(made, source, members, [...commands, ...conceding], refounded?.term)

@@ -4,6 +4,7 @@ import { term } from '../../../src/raft/ids.js'
 import { Address } from '../../../src/raft/state/address.js'
 import { type Configuration, memberOf, stateMachineVersionOf, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
+import { versionOfCopy } from '../../../src/raft/state/version.js'
 import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import { type Check, flag, having, list, optional } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -94,12 +95,9 @@ export const recoverCluster = (
 ): Observable<RecoveredCluster> => {
   const { from, commands = [], withoutRoot = false, ...changed } = checked(recovery, {}, checks)
   const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
-  const commandsOf = (old: OpenDisk, identity: Identity, kind: LogKind, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
+  const commandsOf = (identity: Identity, kind: LogKind, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
     const { group = rootGroup } = identity
-    const anew = (): ReadonlyArray<Uint8Array> => [
-      ...newHistory(kind, historyName(identity), old.recovered.log.configuration),
-      ...given(group),
-    ]
+    const anew = (): ReadonlyArray<Uint8Array> => [...newHistory(kind, historyName(identity)), ...given(group)]
     if (sharded === null) return anew()
     if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(identity.id, sharded)), ...given(group)]
     // A group without keys has no history yet. Its first leader begins one, with its prefix.
@@ -109,7 +107,7 @@ export const recoverCluster = (
   const make = (old: OpenDisk, path: string, identity: Identity, usable: Usable, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(holdingsOf(old), changed)
     const copy = (disk: OpenDisk, kind: LogKind): Observable<never> =>
-      copyInto(disk, old, configuration, commandsOf(old, identity, kind, usable), firstTerm(old.recovered.log, identity, usable))
+      copyInto(disk, old, configuration, commandsOf(identity, kind, usable), firstTerm(old.recovered.log, identity, usable))
     const kind$ = usable.sharded === null ? kindIn(old) : of<LogKind>('KeyValue')
     const state$ = copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem, old.fileSystem)
     const fill = (disk: OpenDisk): Observable<never> => concat(kind$.pipe(mergeMap((kind) => copy(disk, kind))), state$, more)
@@ -117,9 +115,9 @@ export const recoverCluster = (
   }
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(former, changed)
-    const first = [...newHistory('KeyValue', historyName(identity), configuration), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
+    const first = [...newHistory('KeyValue', historyName(identity)), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
     const empty = emptyRoot(shards, configuration)
-    const begins = termOfNewHistory(empty.recovered.log.lastTerm, versionOf(configuration), historyName(identity))
+    const begins = termOfNewHistory(empty.recovered.log.lastTerm, historyName(identity))
     const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, empty, configuration, first, begins), more)
     return makeFilled(directory, identity, configuration, fill, fileSystem)
   }
@@ -163,7 +161,7 @@ export const recoverCluster = (
 const firstTerm = (log: Log, identity: Identity, { sharded }: Usable): number | undefined => {
   const inMap = sharded === null ? undefined : groupIn(sharded.shards, identity.group ?? rootGroup)
   if (inMap?.refounded !== undefined && inMap.replicas[identity.id] === 'Founder') return undefined
-  return termOfNewHistory(term(Math.max(log.lastTerm, inMap?.toldAt.term ?? 0)), versionOf(log.configuration), historyName(identity))
+  return termOfNewHistory(term(Math.max(log.lastTerm, inMap?.toldAt.term ?? 0)), historyName(identity))
 }
 
 /**
@@ -211,15 +209,12 @@ const successorOf = (clusterId: string): string => {
   return `${first.slice(0, 55)}-${randomHex(4)}`
 }
 
-/**
- * The server, with the addresses that it had in the old cluster unless it has moved. It keeps the versions of the old
- * cluster, whose release can then open the result.
- */
+/** The server, with the versions of the old cluster, and with the addresses that it had there unless it has moved. */
 const onlyMember = ({ id, configuration }: Holdings, { peerAddress, clientAddress }: Changed): Configuration => {
   const former = memberOf(configuration, id)
   const [peers, clients] = [peerAddress ?? former?.peerAddress, clientAddress ?? former?.clientAddress]
   const member = { id, ...(peers && { peerAddress: peers }), ...(clients && { clientAddress: clients }) }
-  const only = { ...votersOnly([member]), version: versionOf(configuration) }
+  const only = { ...votersOnly([member]), version: versionOfCopy(versionOf(configuration)) }
   const stateMachineVersion = stateMachineVersionOf(configuration)
   return stateMachineVersion === 1 ? only : { ...only, stateMachineVersion }
 }

@@ -35,7 +35,6 @@ import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token 
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import { ReadError } from '../../raft/sinks/reading.js'
 import type { PendingCommand, Send } from '../dispatch/outbox.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { toJson } from '../../../src/store/values/json.js'
@@ -98,7 +97,6 @@ export class ServerConnection {
   #login = firstLogin
   #state = initialClientState
   #reads = 0
-  #mayRead = false
   #urlIndex: number
 
   constructor(private readonly options: ServerConnectionOptions) {
@@ -138,14 +136,10 @@ export class ServerConnection {
       )
     })
 
-  /**
-   * Emits once the page has all that was committed at the subscription. It asks over each connection anew, and fails
-   * with a `ReadError` at a server that cannot answer.
-   */
+  /** Emits once the page has all that was committed at the subscription. It asks over each connection anew. */
   catchUp(): Observable<Read> {
     const { page$, builtFor } = this.options
     const ask$ = defer(() => {
-      if (!this.#mayRead) throw new ReadError({ _tag: 'Unsupported', message: 'The server is too old for `read`: upgrade its rxraft.' })
       const read: Read = { _tag: 'Read', number: ++this.#reads }
       const send$ = defer(() => (this.#outgoing$.next(toJson(read)), EMPTY))
       return merge(this.#read$.pipe(filter(({ number }) => number >= read.number)), send$)
@@ -273,7 +267,7 @@ export class ServerConnection {
     }
   }
 
-  #welcome({ maxCommandBytes, tooLong, user, queries: limits, reads = false }: Welcome): void {
+  #welcome({ maxCommandBytes, tooLong, user, queries: limits }: Welcome): void {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
     const login = this.#login
@@ -289,7 +283,6 @@ export class ServerConnection {
     this.#login = { ...firstLogin, phase: 'Later', welcomed: login.token }
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
-    this.#mayRead = reads
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
     queries?.onWelcome(limits)
   }

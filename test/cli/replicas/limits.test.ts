@@ -187,7 +187,7 @@ describe('the command', () => {
     let calls = 0
     const server = createServer((socket) => {
       calls++
-      socket.once('data', () => socket.once('data', () => socket.destroy()).write(adminFrame({ ...welcome, takesMore: true, slackMs: 0 })))
+      socket.once('data', () => socket.once('data', () => socket.destroy()).write(adminFrame({ ...welcome, slackMs: 0 })))
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`

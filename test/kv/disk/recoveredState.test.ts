@@ -5,7 +5,7 @@ import { afterAll, expect, it } from '@jest/globals'
 import { filter, firstValueFrom, lastValueFrom } from 'rxjs'
 import { anonymous } from '../../../src/kv/index.js'
 import { key } from '../../../src/service/key.js'
-import { maxTermLead, nodeId } from '../../../src/raft/ids.js'
+import { maxClockTerm, maxTermLead, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { memoryNetwork } from '../../../streams/index.js'
 import { diskState } from '../../../streams/kv/disk/diskState.js'
@@ -43,7 +43,9 @@ const putIn = async (directory: string, name: string): Promise<number> => {
 it('a store on the disk goes on after a recovery that lowers the terms of its log', async () => {
   const [old, made] = [join(root, 'old'), join(root, 'new')]
   await lastValueFrom(bootstrap(old, { id: 'n1', clusterId: 'demo', configuration: votersOnly([nodeId('n1')]) }))
-  await withDisk(old, (disk) => lastValueFrom(disk.write([persist({ hardState: hardState(maxTermLead) })]), { defaultValue: null }))
+  await withDisk(old, (disk) =>
+    lastValueFrom(disk.write([persist({ hardState: hardState(maxClockTerm + maxTermLead) })]), { defaultValue: null }),
+  )
   await putIn(old, 'a')
   await lastValueFrom(recoverCluster(made, { from: diskStorage(old) }))
   expect(await putIn(made, 'b')).toBe(20)

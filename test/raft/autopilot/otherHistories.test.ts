@@ -90,21 +90,18 @@ const histories: Readonly<Record<string, (cluster: ClusterByHand) => Promise<voi
     )
   },
 
-  'a restore keeps the cluster version of its backup, and its first leader raises that': async (cluster) => {
+  'a restore of an older backup has the cluster version of the last release, and a term from the clock': async (cluster) => {
     const [n1, n2, n3] = await three(cluster)
     const contents = contentsIn(inMemory(await backupOf(n1)))
-    for (const [clusterVersion, begins] of [
-      [8, 8],
-      [undefined, 7],
-    ]) {
+    for (const clusterVersion of [8, undefined]) {
       const backup = Buffer.concat(await backupStream(() => Promise.resolve({ ...contents, clusterVersion }), undefined).toArray())
       for (const machine of [n1, n2, n3]) machine.wipe()
       n1.volume = (await restoredVolume(n1.name, backup)).volume
       ok(await cluster.until(() => start(n1).server !== null))
-      equal(versionOf(n1.server!.log.configuration), begins)
-      ok(n1.server!.currentTerm < 2 ** 31)
+      equal(versionOf(n1.server!.log.configuration), 9)
+      ok(n1.server!.currentTerm > 10 ** 11)
       start(n2)
-      ok(await cluster.until(() => isReady(n1) && versionOf(n1.server!.log.configuration) === 9))
+      ok(await cluster.until(() => isReady(n1)))
     }
   },
 

@@ -40,7 +40,7 @@ export const emptyStatus = (id: NodeId): Status => ({
   referrals: [],
   expelled: [],
   failureTolerance: null,
-  clusterVersion: 8,
+  committed: { index: logIndex(0), term: term(0) },
   mayVote: true,
   isPrompt: false,
   missingSlices: 0,

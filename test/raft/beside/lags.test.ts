@@ -13,7 +13,7 @@ const following: Server = { ...follower({ T: 1 }), role: new Follower(n2) }
 const leaderless = follower({ T: 1 })
 const turned = (stallMs: number): LagEvent => ({ _tag: 'Turned', stallMs, freeMs: 50 })
 const told = (id: NodeId, fields: object): LagEvent =>
-  from(id, { _tag: 'Lag', ms: 600, agoMs: 0, hasLed: false, recurringMs: 0, handOvers: 0, ...fields })
+  from(id, { _tag: 'Lag', ms: 600, agoMs: 0, hasLed: false, recurringMs: 0, ...fields })
 const busy = (id: NodeId, fields = {}): LagEvent => told(id, { recurringMs: 600, ...fields })
 const at = (server: Server, ...events: ReadonlyArray<readonly [LagEvent, number]>): Happenings =>
   events.map(([event, now]) => [event, server, now])

@@ -30,7 +30,7 @@ describe('a message beside Raft', () => {
     ['Answer', answer, true],
     ['Ask', ask, false],
     ['LeaderClosing', (id) => told({ _tag: 'LeaderClosing' }, id), false],
-    ['Loss', (id) => told({ _tag: 'Loss', loss: 0 }, id), false],
+    ['Pause', (id) => told({ _tag: 'Pause', ms: 0 }, id), false],
     ['Batch', (id) => told(batch, id), false],
     ['Gossip', (id) => told({ _tag: 'Gossip', text: '' }, id), false],
   ])('goes only to its owner, which hears a stranger or not: %s', (tag, sentBy, hearsStranger) => {

@@ -11,6 +11,7 @@ import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
 import { contradicts } from '../../../src/raft/state/contradiction.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { newestVersion, oldestPeerVersion } from '../../../src/raft/state/version.js'
 import type { Step } from '../../../src/raft/step.js'
 import { decodeMessage, encodeMessage } from '../../../streams/raft/wire/message.js'
 import { checking } from '../../../streams/testing/checkers/checker.js'
@@ -287,13 +288,22 @@ it('a held server does not stand, and an only voter stands at once when it is le
   expect(after(free.server, timeout(3)).role._tag).toBe('Candidate')
 })
 
-it.each([8, 9])('a cluster begins at version %i if that is the newest that a founder knows', (version) => {
-  const vote = (from: typeof n2, version: number): RaftEvent => ({
-    _tag: 'Received',
-    message: requestVoteReply({ from, voteGranted: true }),
-    incarnation: incarnationOf(from),
-    run: { number: 1, nonce: incarnationOf(from), found: 0, written: 1, version },
-  })
-  const first = after({ ...follower(), incarnation: incarnationOf(n1) }, timeout(1), persisted(1), vote(n2, version), vote(n3, 9))
-  expect([first.role._tag, versionOf(first.log.configuration)]).toEqual(['Leader', version])
-})
+it.each([...new Set([oldestPeerVersion, newestVersion])])(
+  'a cluster begins at version %i if that is the newest that a founder knows',
+  (version) => {
+    const vote = (from: typeof n2, version: number): RaftEvent => ({
+      _tag: 'Received',
+      message: requestVoteReply({ from, voteGranted: true }),
+      incarnation: incarnationOf(from),
+      run: { number: 1, nonce: incarnationOf(from), found: 0, written: 1, version },
+    })
+    const first = after(
+      { ...follower(), incarnation: incarnationOf(n1) },
+      timeout(1),
+      persisted(1),
+      vote(n2, version),
+      vote(n3, newestVersion),
+    )
+    expect([first.role._tag, versionOf(first.log.configuration)]).toEqual(['Leader', version])
+  },
+)

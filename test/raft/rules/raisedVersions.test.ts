@@ -85,8 +85,8 @@ describe('the versions of a cluster', () => {
   })
 
   it.each([
-    ['one server had an older release, with which it cannot return', { n2: newest, n3: {} }, [8, 1]],
-    ['one server was never heard', { n2: newest }, [8, 1]],
+    ['one server had an older release, with which it cannot return', { n2: newest, n3: {} }, [9, 1]],
+    ['one server was never heard', { n2: newest }, [9, 1]],
     ['one state machine is older', { n2: newest, n3: { ...newest, stateMachineVersion: 2 } }, [newestVersion, 2]],
     [
       'later builds run too',

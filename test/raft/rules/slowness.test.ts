@@ -28,7 +28,7 @@ import {
 } from '../servers.js'
 
 const settings = { tolerateSlowness: true, forwardProposals: true, checkQuorum: true }
-const run = { number: 2, nonce: 'a'.repeat(32), found: 5, written: 5, version: 8 }
+const run = { number: 2, nonce: 'a'.repeat(32), found: 5, written: 5, version: 9 }
 const incarnation = 'b'.repeat(32) as Incarnation
 const arriving = (id: NodeId): RaftEvent => ({ _tag: 'RunHeard', heard: { id, incarnation, run }, isArriving: true })
 const receipt = { re: 0, success: true, matchIndex: 0 }

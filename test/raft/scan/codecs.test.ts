@@ -1,11 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { merge, Subject, tap } from 'rxjs'
 import { type Codec, json, scanMachine } from 'rxraft'
 import { z } from 'zod'
-import { besideIn, messageTo } from '../../../src/raft/beside/messages.js'
-import { nodeId } from '../../../src/raft/ids.js'
-import type { Message } from '../../../src/raft/messages.js'
 import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { now } from '../server/cluster.js'
 import { asReplica, scanCluster, thisRelease } from './cluster.js'
@@ -226,23 +222,6 @@ describe('the fields that a codec does not know', () => {
     deploy((i) => ({ ...(i === 2 ? wide : narrow), leaderNoop: false }))
     send(0, [{ bob }])
     expect(values()[2]).toEqual({ users: { ann, bob } })
-  })
-
-  it('are safe from a leader of 0.8.0, which asks whether a voter would lose fewer', () => {
-    const { start, run, servers } = clusterWithAnn()
-    const asked$ = new Subject<Message>()
-    const answers: unknown[] = []
-    const note = tap((message: Message) => besideIn(message)?._tag === 'Loss' && answers.push(besideIn(message)))
-    start(1, narrow, ({ network, ...options }) =>
-      thisRelease({ ...options, network: (message$, user) => network(message$.pipe(note), user) }),
-    )
-    start(0, wide, ({ network, ...options }) =>
-      thisRelease({ ...options, network: (message$, user) => network(merge(message$, asked$), user) }),
-    )
-    run(3_000)
-    asked$.next(messageTo(now(servers[0]!.state$)!, nodeId('n2'), { _tag: 'LossWanted', index: 0 }))
-    run(100)
-    expect(answers).toMatchObject([{ loss: 0 }])
   })
 })
 

@@ -541,28 +541,6 @@ describe('a key that cannot be honoured', () => {
     }
   })
 
-  it('does not leave a follower while its leader has not raised the cluster version', () => {
-    const { start, run } = scanCluster({ version: 7 })
-    const sent: Message[] = []
-    const isKept = (message: Message) => message._tag !== 'AppendEntries' || message.entries.length === 0
-    const create: Create = ({ network, ...rest }) =>
-      thisRelease({
-        ...rest,
-        network: (message$, user) =>
-          network(
-            message$.pipe(
-              tap((one) => sent.push(one)),
-              filter((one) => one.to !== 'n2' || isKept(one)),
-            ),
-            user,
-          ),
-      })
-    const [, follower] = ids.map((_, i) => start(i, { stateMachine: sum, electionPriority: i === 1 ? 0 : 50 }, create))
-    const events = seen((follower as ScanServer<number, unknown>).propose(1, { idempotencyKey: 'a' }))
-    run(5_000)
-    expect([events, sent.filter(({ _tag }) => _tag === 'Propose')]).toEqual([[{ _tag: 'NotInForce' }], []])
-  })
-
   it('waits for a leader with the scanMachine', () => {
     const { once, server } = keyedCluster((i) => (i === 0 ? { codec: json() } : { stateMachine: sum }))
     expect([once(1, 1, 'a'), once(2, 1, 'a'), now(server(1).value$)]).toMatchObject([{ result: 1 }, { result: 1 }, 1])

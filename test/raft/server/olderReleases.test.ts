@@ -31,23 +31,23 @@ const beside = (version: number | 'no run') => {
   return { rejected, lastRuns, takesPart: commitIndex > logIndex(0) }
 }
 
-it('a server takes no part beside a release before 0.8.0, and names both ways out once for each peer', () => {
-  const { rejected, takesPart, lastRuns } = beside(7)
+it('a server takes no part beside a release before 0.9.0, and names both ways out once for each peer', () => {
+  const { rejected, takesPart, lastRuns } = beside(8)
   expect([takesPart, lastRuns]).toEqual([false, []])
-  const reason = expect.stringMatching(/to 0\.8\.0 first, or stop all of them/)
+  const reason = expect.stringMatching(/to 0\.9\.0 first, or stop all of them/)
   expect(rejected.toSorted((a, b) => a.from!.localeCompare(b.from!))).toMatchObject([
     { from: 'n2', reason },
     { from: 'n3', reason },
   ])
 })
 
-it.each([8, 'no run'] as const)('a server works with peers that announce %s', (version) => {
+it.each([9, 'no run'] as const)('a server works with peers that announce %s', (version) => {
   expect(beside(version)).toMatchObject({ takesPart: true, rejected: [] })
 })
 
 it.each([
-  [7, 0],
-  [8, 1],
+  [8, 0],
+  [9, 1],
 ])('of a message of cluster version %d, the protocols beside Raft see %d', (version, count) => {
   const run = { number: 1, nonce: 'a'.repeat(32), found: 0, written: 0, version }
   const seen: unknown[] = []

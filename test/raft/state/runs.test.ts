@@ -24,7 +24,7 @@ const run = (number: number, found: number, written = found, nonce = number): Ru
   nonce: hex(nonce),
   found,
   written,
-  version: 8,
+  version: 9,
 })
 const known = run(4, 70, 90)
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { beforeAll, describe, expect, it, jest } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,8 @@ import { from, lastValueFrom, map, mergeMap, type Observable } from 'rxjs'
 import { votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import type { Persist, SnapshotPointer } from '../../../src/raft/effect.js'
 import { configurationEntry, noopEntry } from '../../../src/raft/state/entry.js'
-import { type Incarnation, maxTerm, maxTermLead, nodeId, term } from '../../../src/raft/ids.js'
+import { type Incarnation, maxClockTerm, maxTerm, maxTermLead, nodeId, term } from '../../../src/raft/ids.js'
+import { defaultClock } from '../../../streams/base/time/defaultClock.js'
 import { recoverCluster, type RecoveredCluster, type Recovery } from '../../../streams/shards/recovery/recoverCluster.js'
 import { type DiskStorage, diskStorage, type OpenDisk } from '../../../streams/raft/storage/disk/diskStorage.js'
 import type { FileSystem } from '../../../streams/raft/storage/disk/fileSystem.js'
@@ -36,8 +37,8 @@ import {
   withDisk,
 } from './support.js'
 
-/** A recovery keeps the version of its source, and these directories are of the first one. */
-const alone = { ...votersOnly([nodeId('n1')]), version: 1 }
+/** These directories are of the first version, and a recovery gives them that of the last release. */
+const alone = { ...votersOnly([nodeId('n1')]), version: 9 }
 const names = { clusterId: 'test-2', incarnation: 'f'.repeat(32) }
 /** The names that the first leader of the old cluster recorded. */
 const named = withIncarnations(
@@ -98,7 +99,10 @@ const ofNamed = (size: number): SnapshotPointer => {
 }
 
 /** How far the new cluster of these tests begins after the term of the last entry. Its names decide that. */
-const leap = 1_060_807
+const leap = 2 ** 30 + 60_807
+
+// Under a clock before 2026 the term leaps, so each recovery gives the same one.
+beforeAll(() => void jest.spyOn(defaultClock as typeof defaultClock & { wallNow: () => number }, 'wallNow').mockReturnValue(0))
 
 describe('a cluster that is recovered from one directory', () => {
   it('has all groups of the directory, each with commands of its own after its log', async () => {
@@ -247,8 +251,8 @@ describe('a cluster that is recovered from one directory', () => {
   })
 
   it('has only terms that a server in term 0 would follow at once', async () => {
-    const high = maxTermLead / 2
-    const terms = [1, high, high + 1, 2 ** 40, maxTerm]
+    const high = maxClockTerm + maxTermLead / 2
+    const terms = [1, high, high + 1, high + 2 ** 40, maxTerm]
     const old = await holding([persist({ hardState: hardState(maxTerm), entries: terms.map((t) => command(t, `${t}`)) })])
     const { directory, told } = await madeFrom(old)
     expect(told.former.lastTerm).toBe(maxTerm) // Unchanged, for comparison with others.

@@ -8,7 +8,7 @@ const now = Date.UTC(2027, 0, 1)
 const ofClock = (now - Date.UTC(2026, 0, 1)) * 64
 
 it('a new history takes its term from the clock, so a later restore of one backup has a higher one', () => {
-  const terms = Array.from({ length: 100 }, (_, ms) => termOfNewHistory(term(9_000), 9, `cluster-${ms}`, now + ms))
+  const terms = Array.from({ length: 100 }, (_, ms) => termOfNewHistory(term(9_000), `cluster-${ms}`, now + ms))
   expect(terms.map((T) => Math.floor((T - ofClock) / 64))).toEqual(terms.map((_, ms) => ms))
 })
 
@@ -17,17 +17,12 @@ it.each([
   ['is before 2026', 9_000, 0],
   ['is absurd', 9_000, Date.UTC(2200, 0, 1)],
 ])('the term leaps by 2³⁰ if the clock %s', (_, last, wallMs) => {
-  const leaps = ['a', 'b'].map((name) => termOfNewHistory(term(last), 9, name, wallMs) - last)
+  const leaps = ['a', 'b'].map((name) => termOfNewHistory(term(last), name, wallMs) - last)
   expect([leaps.map((leap) => Math.floor(leap / 2 ** 30)), leaps[0] === leaps[1]]).toEqual([[1, 1], false])
 })
 
 it('new servers can follow it, however high a stranger has pushed the old terms', () => {
-  expect(termOfNewHistory(term(maxTerm), 9, 'a', now)).toBeLessThan(maxClockTerm + maxTermLead)
-  expect(termOfNewHistory(term(maxTerm), 8, 'a', now)).toBeLessThan(maxTermLead)
-})
-
-it('a source of the last release leaps as it does there', () => {
-  expect(Math.floor((termOfNewHistory(term(9_000), 8, 'a', now) - 9_000) / 1_000_000)).toBe(1)
+  expect(termOfNewHistory(term(maxTerm), 'a', now)).toBeLessThan(maxClockTerm + maxTermLead)
 })
 
 it.each([

@@ -106,7 +106,7 @@ describe.each([
       if (at >= 0) versions.add((log.configurationAt(logIndex(log.base.index + at + 1)) as { version: number }).version)
     })
     run(8_000)
-    expect([...versions]).toEqual([8])
+    expect([...versions]).toEqual([9])
   })
 })
 

@@ -31,7 +31,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
   const scheduler = new VirtualScheduler()
   const role$ = new BehaviorSubject<Role['_tag']>('Follower')
   const known$ = new BehaviorSubject(members)
-  const cluster$ = new BehaviorSubject(8)
+  const cluster$ = new BehaviorSubject(9)
   const [proposed, said] = [[] as unknown[], [] as string[]]
   const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
     proposed.push({ at: scheduler.now(), entry: fromJson(utf8.decode(bytes)) })
@@ -111,7 +111,7 @@ describe('a leader', () => {
     cluster$.next(5)
     role$.next('Leader')
     runUntil(500)
-    cluster$.next(8)
+    cluster$.next(9)
     become({ logFormat: 6 })
     expect(proposed).toMatchObject([
       { at: 500, entry: { _tag: 'Format', logFormat: 6 } },

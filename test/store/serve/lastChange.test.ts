@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
-import { WebSocket } from 'ws'
 import { ignoreStalls } from '../../stalls.js'
 import { counter } from '../cluster.js'
 import { servedCluster, type State, until } from './cluster.js'
@@ -57,35 +56,4 @@ it('a read waits for a connection, and ends with its signal or its page', async 
   const closed = { reason: { _tag: 'Stopped' }, message: expect.stringMatching(/^The page was closed/) }
   await expect(last).rejects.toMatchObject(closed)
   await expect(page.read()).rejects.toMatchObject(closed)
-})
-
-it('a read fails at a server of the last release, keeps the connection, and works after the upgrade', async () => {
-  let isUpgraded = false
-  /** Such a server announces no reads, and closes the connection at a message that it does not know. */
-  class ToLastRelease extends WebSocket {
-    override emit(event: string, ...[data, ...rest]: unknown[]) {
-      return super.emit(event, event === 'message' && !isUpgraded ? Buffer.from(String(data).replace(',"reads":true', '')) : data, ...rest)
-    }
-    override send(text: string) {
-      super.send(isUpgraded ? text : text.replace('"Read"', '"Unknown"'))
-    }
-  }
-  cluster = servedCluster(['n1'])
-  const { url, kill } = await cluster.start('n1')
-  const page = cluster.connect({ webSocket: ToLastRelease })
-  const connections: string[] = []
-  page.connection$.subscribe(({ _tag }) => connections.push(_tag))
-  await expect(page.read()).rejects.toMatchObject({
-    reason: { _tag: 'Unsupported' },
-    message: expect.stringContaining('upgrade its rxraft'),
-  })
-  await page.dispatch(counter.added(1)).result()
-  expect(connections).toEqual(['Connecting', 'Following'])
-
-  kill()
-  await until(page.connection$, ({ _tag }) => _tag === 'Waiting')
-  isUpgraded = true
-  const waiting = page.read((state) => state.counter)
-  await cluster.start('n1', Number(new URL(url).port))
-  expect(await waiting).toBe(1)
 })

@@ -1,9 +1,8 @@
-import { delay, filter, from, map, type SchedulerLike, tap } from 'rxjs'
+import { delay, filter, from, type SchedulerLike, tap } from 'rxjs'
 import type { Migration } from '../../../src/store/versions/migration.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
-import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
+import type { Network } from '../../../streams/raft/network/network.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { configurationOf } from '../../../streams/raft/storage/configurationOf.js'
 import type { Storage } from '../../../streams/raft/storage/storage.js'
@@ -33,14 +32,12 @@ const readingSlowly = (storage: Storage, scheduler: SchedulerLike): Storage => (
 
 interface ServiceOptions {
   readonly seed?: number
-  /** All members report this version to each other. */
-  readonly clusterVersion?: number
   readonly sessionTtlMs?: number
   readonly beforeStart?: (store: Counting) => void
 }
 
 /** Three voters and the service n4, with a counter of 3. */
-export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, beforeStart, ...tuning }: ServiceOptions = {}) => {
+export const withSecondService = ({ seed = 1, beforeStart, ...tuning }: ServiceOptions = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)
   const links = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
@@ -51,13 +48,10 @@ export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, be
   const warn = (message: string): void => void warnings.push(message)
   const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
   const leader = (): Counting => [...stores.values()].find(({ raft }) => last(raft.role$) === 'Leader')!
-  const withVersion = (event: NetworkEvent): NetworkEvent =>
-    'run' in event && event.run ? { ...event, run: { ...event.run, version: clusterVersion } } : event
 
   const restart = (id: string, code: typeof mended = {}): Counting => {
     stores.get(id)?.kill()
-    const network: Network = (message$, user) =>
-      from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion))
+    const network: Network = (message$, user) => links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)
     const state$ = new ServerStates()
     const abstention = createAbstention({ id, mayVote: id !== 'n4', state$, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }

@@ -2,7 +2,6 @@ import { map, type ObservableInput } from 'rxjs'
 import { disposing, type Disposing } from '../../../base/dispose.js'
 import { orNull, text, whole } from '../../../../src/options/checks.js'
 import { checked } from '../../../../src/options/given.js'
-import { readsHistory } from './readsHistory.js'
 import { encodeRequests } from '../../batchCodec.js'
 import { checkCredentials, type Credentials } from '../../../base/tls/credentials.js'
 import type { ReadOptions } from '../../../raft/sinks/reads.js'
@@ -105,7 +104,6 @@ export const sender = (connector: Connector, maxAnswerBytes: number): HttpTransp
   const at = origins()
   return (endpoint, requests, { token = null, ...how } = {}) => {
     const headers = {
-      ...readsHistory,
       'content-type': 'application/octet-stream',
       ...(token !== null && { authorization: `Bearer ${token}` }),
     }

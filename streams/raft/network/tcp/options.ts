@@ -125,7 +125,6 @@ export interface TcpSettings extends Required<TcpNetworkOptions>, TcpHooks {
   readonly incarnation: Incarnation
   /** The constants of the server of group 0; null while there is none. */
   readonly first: Constants | null
-  readonly hasClockTerm?: NetworkUser['hasClockTerm']
 }
 
 /** The same before the storage is known. It may have to supply the incarnation. */
@@ -168,7 +167,6 @@ export const settingsFor = (user: NetworkUser, options: TcpOptions, group = 0): 
   ...options,
   incarnation: knownIncarnation(options, user),
   first: group === 0 ? (user.constants ?? {}) : null,
-  hasClockTerm: user.hasClockTerm,
 })
 
 /** Checks by what a server is known to the others. Throws `InvalidOption`. */

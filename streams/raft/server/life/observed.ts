@@ -1,9 +1,8 @@
 import type { Observable, SchedulerLike } from 'rxjs'
-import { maxTermLead } from '../../../../src/raft/ids.js'
-import { type Configuration, versionOf } from '../../../../src/raft/state/configuration.js'
+import { type Configuration } from '../../../../src/raft/state/configuration.js'
 import type { Run } from '../../../../src/raft/state/runs.js'
 import { leads, type Server } from '../../../../src/raft/state/server.js'
-import { knowsHistories, newestVersion } from '../../../../src/raft/state/version.js'
+import { newestVersion } from '../../../../src/raft/state/version.js'
 import type { Inspection } from '../../loop/run.js'
 import type { NetworkUser, Rejected } from '../../network/network.js'
 import { changesOf, Hot } from '../../../base/rx/hotInternals.js'
@@ -51,13 +50,7 @@ export class Observed {
     const disk = this.openStorage!
     const announced = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
     const directory = disk.directory === undefined ? {} : { directory: disk.directory }
-    const hasClockTerm = (): boolean => {
-      const server = this.state$.current
-      return (
-        server !== null && server.log.lastTerm > maxTermLead && knowsHistories(versionOf(server.log.configurationAt(server.commitIndex)))
-      )
-    }
-    const known = { incarnation, ...directory, configuration$, lastRuns$, constants, hasClockTerm }
+    const known = { incarnation, ...directory, configuration$, lastRuns$, constants }
     return disk.run === undefined ? known : { ...known, run: () => withKnown(disk.run!(), announced) }
   }
 

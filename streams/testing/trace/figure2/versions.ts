@@ -13,7 +13,7 @@ import { must } from './must.js'
 const newestVersion = 9
 
 /** A server of an older version is not heard, so every member counts as this one at least. */
-const oldestPeerVersion = 8
+const oldestPeerVersion = 9
 
 export const isOfOlderRelease = (run: TraceRun | null): boolean => run !== null && (run.version ?? 1) < oldestPeerVersion
 

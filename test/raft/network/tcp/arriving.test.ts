@@ -7,7 +7,7 @@ import { closeAll, connected, named, nowhere, start } from './cluster.js'
 ignoreStalls()
 afterEach(closeAll)
 
-const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5, version: 8 }
+const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5, version: 9 }
 const user = { incarnation: null, configuration$: of(named({ n1: 'a', n2: 'a' })), run: () => run }
 
 it.each([

@@ -287,19 +287,9 @@ describe('a refusal', () => {
   })
 })
 
-it('a greeting is refused if its run is of a release before 0.8.0, and never for the lack of a run', () => {
+it('a greeting is refused if its run is of a release before 0.9.0, and never for the lack of a run', () => {
   const run = { number: 1, nonce: 'a'.repeat(32), found: 0, written: 0 }
-  const refusal = { code: 'version', reason: expect.stringMatching(/to 0\.8\.0 first, or stop all/) }
-  const runs = [run, { ...run, version: 7 }, { ...run, version: 8 }, undefined]
+  const refusal = { code: 'version', reason: expect.stringMatching(/to 0\.9\.0 first, or stop all/) }
+  const runs = [run, { ...run, version: 8 }, { ...run, version: 9 }, undefined]
   expect(runs.map((run) => checkGreeting({ ...good, ...(run && { run }) }, settings))).toEqual([refusal, refusal, null, null])
-})
-
-it('a greeting of release 0.8.0 is refused once the term comes from a clock, which that release would call absurd', () => {
-  const greeted = (version: number, hasClockTerm: boolean) =>
-    checkGreeting(
-      { ...good, run: { number: 1, nonce: 'a'.repeat(32), found: 0, written: 0, version } },
-      { ...settings, hasClockTerm: () => hasClockTerm },
-    )
-  const refusal = { code: 'version', reason: expect.stringContaining('restored at cluster version 9') }
-  expect([greeted(8, true), greeted(8, false), greeted(9, true)]).toEqual([refusal, null, null])
 })

@@ -37,7 +37,7 @@ afterEach(() => {
   closeAll()
 })
 
-const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5, version: 8 }
+const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5, version: 9 }
 const member: NetworkUser = { incarnation: null, configuration$: of(named({ n1: 'a', n2: 'a' })) }
 
 /** Another server of the machine of `peer`. */
