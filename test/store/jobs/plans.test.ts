@@ -193,7 +193,7 @@ describe('a schedule whose `next` has changed its answer once', () => {
     const { cluster, deploy, runUntil } = deployments()
     const claims = () => internalsOfStore(cluster.leader()).replica$.value.jobs.ticks
     let jitterMs = 0
-    deploy({ next: (ms) => every(10).next!(ms)! + jitterMs++ }, 0, 1)
+    deploy({ next: (ms) => Number(every(10).next!(ms)) + jitterMs++ }, 0, 1)
     const before = claims()
     runUntil(3)
     expect(claims()).toEqual(before)
