@@ -1,10 +1,8 @@
-import { isDeepStrictEqual, types } from 'node:util'
 import { EMPTY, ignoreElements, interval, type Observable, tap } from 'rxjs'
 import { createStateCompleter } from '../../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import type { QueryLimits } from '../../../../src/store/page/messages.js'
 import { ComputationCache, tickMs } from '../../../../src/store/query/computationCache.js'
-import { isPlainObject } from '../../../../src/store/query/tracking.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { checkedNowOf } from '../../lead/clockCheck.js'
 import type { PageCounts, StoreInternals } from '../../internals.js'
@@ -12,10 +10,10 @@ import { awaitReadIndex } from '../../read/linearizableReads.js'
 import type { ReportError } from '../access.js'
 import type { Feed, Feeds, PageConnection } from '../feed.js'
 import type { TunedServeStore, User } from '../options.js'
+import { hasSameRights } from './sameRights.js'
 import { Evaluator, type PagePrincipal } from './evaluator.js'
 import { Serializer } from './serializer.js'
 import { type FeedContext, ViewFeed } from './viewFeed.js'
-import { isTemporal } from '../../../../src/options/temporal.js'
 
 /** A warning is given when one change reruns this many views without changing their results. */
 const maxWastedRuns = 100
@@ -131,24 +129,4 @@ export class ViewFeeds implements Feeds, FeedContext {
     const state = this.complete(replica)
     return state === replica.state ? replica : { ...replica, state }
   }
-}
-
-/**
- * Two tokens of one user may give different rights. Their expiry times are ignored. An instance of a class may hide its
- * rights, and `isDeepStrictEqual` takes any two values of one class of `Temporal` for equal.
- */
-const hasSameRights = (a: User | null, b: User | null): boolean => {
-  if (a === b) return true
-  const [ours, theirs] = [a, b].map((user) => ({ ...user, expiresAt: 0 }))
-  return isPlainObject(a!) && isPlainObject(b!) && isDeepStrictEqual(ours, theirs) && !holdsTemporal(ours)
-}
-
-const holdsTemporal = (root: unknown): boolean => {
-  const parts = new Set([root]) // It ends a cycle, and its loop also visits what is added.
-  for (const part of parts) {
-    if (isTemporal(part)) return true
-    if (typeof part !== 'object' || part === null) continue
-    for (const inner of types.isMap(part) || types.isSet(part) ? part : Object.values(part)) parts.add(inner)
-  }
-  return false
 }
