@@ -4,6 +4,7 @@ import timersPromises from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { Subscription } from 'rxjs'
 import type { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
+import { timesFromNow } from '../../streams/testing/patches.js'
 
 type Work = (...args: ReadonlyArray<unknown>) => void
 
@@ -82,10 +83,6 @@ export const enterVirtualTime = (scheduler: VirtualScheduler, random: () => numb
   const now = (): number => scheduler.now()
   Object.defineProperty(performance, 'now', { value: now })
   Math.random = random
-  globalThis.Date = class extends Date {
-    constructor(...given: ReadonlyArray<unknown>) {
-      super(...((given.length === 0 ? [now()] : given) as [number]))
-    }
-    static override now = now
-  } as DateConstructor
+  Date.now = now
+  timesFromNow()
 }

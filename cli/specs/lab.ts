@@ -7,7 +7,7 @@ export const labSpec: CommandSpec = {
   notes: [
     'Without --make it judges the Raft of this package. A `make` of yours takes what `make` of rxraft/lab takes, and gives',
     'an object with start, getState, snapshot, kill and receive.',
-    'Time is virtual, also that of setTimeout and Date: the seed decides everything, so a failure can be repeated.',
+    'Time is virtual, also that of setTimeout, Date and Temporal: the seed decides everything, so a failure can be repeated.',
     'The transcript of the first failure is printed, with all that your code wrote to the console.',
   ],
   examples: [

@@ -24,13 +24,28 @@ export const patchMethod = (
 }
 
 /* eslint-disable no-restricted-syntax -- this replaces the clock, and does not read it */
-/** Lets `new Date()` and `Date()` ask `Date.now`, so that a patch of that function covers them. */
-export const datesFromNow = (): ReadonlyArray<Undo> => {
+/** Lets `new Date()`, `Date()` and `Temporal.Now` ask `Date.now`, so that a patch of that function covers them. */
+export const timesFromNow = (): ReadonlyArray<Undo> => [...datesFromNow(), ...('Temporal' in globalThis ? temporalFromNow() : [])]
+
+const datesFromNow = (): ReadonlyArray<Undo> => {
   const value = new Proxy(Date, {
     construct: (real, args, target) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, target) as Date,
     apply: (real) => new real(real.now()).toString(),
   })
   return [define(Date.prototype, 'constructor', { writable: true, value }), define(globalThis, 'Date', { writable: true, value })]
+}
+
+const temporalFromNow = (): ReadonlyArray<Undo> => {
+  const instant = (): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(Math.floor(Date.now()))
+  const zoned = (zone: Temporal.TimeZoneLike = Temporal.Now.timeZoneId()): Temporal.ZonedDateTime => instant().toZonedDateTimeISO(zone)
+  const readings: Omit<typeof Temporal.Now, 'timeZoneId'> = {
+    instant,
+    zonedDateTimeISO: zoned,
+    plainDateTimeISO: (zone) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone) => zoned(zone).toPlainTime(),
+  }
+  return Object.entries(readings).map(([name, value]) => define(Temporal.Now, name, { writable: true, value }))
 }
 /* eslint-enable no-restricted-syntax */
 

@@ -107,6 +107,8 @@ it('says what is wrong with a file, and judges TypeScript', async () => {
     expect((await said('shapeless.cjs', 'exports.make = () => ({ start() {} })')).stdout).toMatch(
       /`make` returned an object without getState, snapshot, kill, receive$/m,
     )
+    const clocks = 'export const make = () => { throw new Error([Date.now(), +new Date(), Temporal.Now.instant().epochMilliseconds]) }'
+    expect((await said('clocks.mjs', clocks)).stdout).toMatch(/Error: 0,0,0$/m)
     writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }')
     expect((await said('module.js', 'export const make = () => {}')).stderr).toMatch(/rename it to end in \.mjs, or write "type": "module"/)
     const throwing = await said(
