@@ -2,7 +2,8 @@
  * Chooses what `.ci/run changed` checks. `node tools/changed.js files` prints the changed files, and `tests` prints the
  * test files that mirror them, each on a line.
  *
- * The change is what is not committed, or else the last commit. With `SINCE=COMMIT`, it is all since that commit.
+ * The change is what is not committed, and also the last commit if no tracked file has changed. With `SINCE=COMMIT`, it
+ * is all since that commit.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, readFileSync } from 'node:fs'
@@ -14,21 +15,18 @@ const git = (command, ...args) =>
     .filter((path) => path !== '')
 
 /** A moved file counts at both of its places. */
-const changedSince = (commit) => [
-  ...git('diff', '--name-only', '--no-renames', commit, '--'),
-  ...git('ls-files', '--others', '--exclude-standard'),
-]
+const trackedSince = (commit) => git('diff', '--name-only', '--no-renames', commit, '--')
 
-const changedPaths = () => {
-  if (process.env.SINCE) return changedSince(process.env.SINCE)
-  const uncommitted = changedSince('HEAD')
-  return uncommitted.length > 0 ? uncommitted : changedSince('HEAD~')
-}
+/** A new file alone may be a stray note, so it does not hide the last commit. */
+const base = process.env.SINCE || (trackedSince('HEAD').length > 0 ? 'HEAD' : 'HEAD~')
+const changed = [...trackedSince(base), ...git('ls-files', '--others', '--exclude-standard')]
 
 /** The folders of tests that do not have the name of their subject. */
 const otherMirrors = {
   '.ci/': 'test/tools',
   '.github/': 'test/tools',
+  'bin/': 'test/cli',
+  'streams/react/': 'test/store/query',
   'src/scan/': 'test/raft/scan',
   'README.md': 'test/docs',
   'docs/': 'test/examples',
@@ -65,5 +63,5 @@ const testsFor = (paths) => {
   ]
 }
 
-const paths = process.argv[2] === 'tests' ? testsFor(changedPaths()) : changedPaths()
+const paths = process.argv[2] === 'tests' ? testsFor(changed) : changed
 for (const path of paths.filter((path) => existsSync(path)).toSorted()) console.log(path)

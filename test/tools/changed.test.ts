@@ -9,7 +9,7 @@ const run = (program: string, args: string[], SINCE = '') =>
   execFileSync(program, args, { cwd: root, encoding: 'utf8', env: { ...process.env, SINCE }, stdio: 'pipe' })
 const commit = () => {
   run('git', ['add', '--all'])
-  run('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.org', 'commit', '--message=a'])
+  run('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.org', 'commit', '--allow-empty', '--message=a'])
 }
 const write = (path: string, text = 'changed') => {
   mkdirSync(dirname(join(root, path)), { recursive: true })
@@ -27,6 +27,7 @@ beforeEach(() => {
   for (const path of [...tests.map((name) => `test/${name}.test.ts`), 'marbles/g.test.ts', 'src/log/old.ts']) write(path, 'first')
   write('test/quick.txt', 'test/log/quick.test.ts\n')
   write('test/release.txt', 'test/log/long.test.ts\n')
+  commit()
   commit()
 })
 afterEach(() => rmSync(root, { recursive: true }))
@@ -49,6 +50,7 @@ it.each([
 it('the tests that read the whole source run after any change of TypeScript', () => {
   write('test/project/tidy.test.ts')
   commit()
+  commit()
   write('marbles/elections.txt')
   expect(changed('tests')).not.toContain('test/project/tidy.test.ts')
   write('src/log/x.ts')
@@ -65,6 +67,8 @@ it('the change is what is not committed, or else the last commit, or all since S
   commit()
   expect(changed('files')).toEqual(['src/a.ts'])
   write('src/größe b.ts')
+  expect(changed('files')).toEqual(['src/a.ts', 'src/größe b.ts'])
+  run('git', ['add', '--all'])
   expect([changed('files'), changed('files', 'HEAD~')]).toEqual([['src/größe b.ts'], ['src/a.ts', 'src/größe b.ts']])
   expect(() => changed('files', 'no-such-commit')).toThrow('no-such-commit')
 })
