@@ -250,7 +250,11 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       }
       return async (number) => WrittenStore.open(await this.image.install(beginning, pieces, number).catch(failed), readers, options.limits)
     }
-    await receive(layout === null ? pieces : portableOf(pieces, options), receivedFile(directory), lifetime.untilSpace)
+    await receive(
+      layout === null ? pieces : untilClosed(portableOf(pieces, options), this.closed$),
+      receivedFile(directory),
+      lifetime.untilSpace,
+    )
     return (number) => this.build(number)
   }
 
