@@ -38,12 +38,14 @@ it('the command of a lock is ended by taskkill, with what it has started', async
 it('a .cmd is started by the command interpreter, with quoted arguments', async () => {
   const comspec = join(directory, 'cmd')
   writeFileSync(comspec, `#!/bin/sh\necho "$@" > "${directory}/called"\n`, { mode: 0o700 })
+  const script = join(directory, 'backup.cmd')
+  writeFileSync(script, '')
   const env = jest.replaceProperty(process, 'env', { comspec })
   jest.resetModules() // cross-spawn reads the platform when it is loaded.
   const onWindows = await import('../../cli/client/program.js')
-  const ended$ = onWindows.program(['backup.cmd', 'a&b'], { env: {}, json: false, inTerminal: false, signal$: NEVER })
+  const ended$ = onWindows.program([script, 'a&b'], { env: {}, json: false, inTerminal: false, signal$: NEVER })
   await lastValueFrom(ended$).finally(() => env.restore())
-  expect(readFileSync(join(directory, 'called'), 'utf8')).toBe('/d /s /c "backup.cmd ^"a^&b^""\n')
+  expect(readFileSync(join(directory, 'called'), 'utf8')).toBe(`/d /q /e:on /v:off /s /c ""${script}" "a&b""\n`)
 })
 
 it('Ctrl-Z does nothing', () => {
