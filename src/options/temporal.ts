@@ -18,7 +18,10 @@ export const isSameTemporal = (a: unknown, b: unknown): boolean =>
 /** For a message that refuses a value of `Temporal`: what to write in its place. Empty for any other value. */
 export const temporalAdvice = (value: unknown): string => {
   if (!isTemporal(value)) return ''
-  return ` (write its ${'epochMilliseconds' in value ? 'epochMilliseconds' : 'total' in value ? "total('milliseconds')" : 'toString()'})`
+  const asNumber = 'epochMilliseconds' in value ? ['epochMilliseconds'] : 'total' in value ? ["total('milliseconds')"] : []
+  // A number has no time zone, and a month has no length.
+  const forms = classOf(value) === 'Temporal.Instant' ? asNumber : [...asNumber, 'toString()']
+  return ` (write its ${forms.join(' or its ')})`
 }
 
 /** `kindOf`, with that advice. */

@@ -258,7 +258,7 @@ export class DraftedTable extends Searchable {
     const { maxGrowth } = this.#run
     if (this.#isPlain && exceeds(row, maxGrowth) && exceeds(row, lineAt(this.#contents.rows, head)?.length ?? 0))
       throw new Error(stateIsFull)
-    return jsonOfRow(this.#path, keyOfHead(head), row, supports(this.#run, 'jsonValues'))
+    return jsonOfRow(this.#path, keyOfHead(head), row, supports(this.#run, 'jsonValues'), supports(this.#run, 'changes'))
   }
 }
 

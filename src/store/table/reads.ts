@@ -8,7 +8,6 @@ import { InvalidOption } from '../../options/invalidOption.js'
 import { cursorOf, placeIn } from './cursor.js'
 import { checkString, hasFormerReads, missesNulls } from './formerReads.js'
 import { kindOf } from '../../options/kind.js'
-import { kindWithAdvice } from '../../options/temporal.js'
 import { hasSameRows, reach, type Reach } from '../values/tableInternals.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
 import { headsIn, isSameSpan, nextOf, reachOf, rowLinesIn, type Span, type SpanBounds, spanOf, wholeSpan } from './span.js'
@@ -214,8 +213,7 @@ const headOfValues = ({ name, fields }: Index, given: unknown): string => {
   const fits = (value: unknown, i: number): value is IndexValue | null =>
     isIndexValue(value) || (value === null && i > 0 && !hasFormerReads())
   if (values.every(fits)) return values.map(headOfValueOrNull).join('')
-  const unfit = values.find((one, i) => !fits(one, i))
-  throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${(hasFormerReads() ? kindOf : kindWithAdvice)(unfit)}.`)
+  throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one, i) => !fits(one, i)))}.`)
 }
 
 /**

@@ -13,9 +13,12 @@ export const headOf = (key: unknown): string => {
   return headOfKey(key)
 }
 
-/** The JSON of a program's row. Throws if it cannot be replicated. `table` names the table in the error. */
-export const jsonOfRow = (table: string, key: string, row: unknown, asJson = !hasFormerReads()): string => {
-  const flaw = findFlaw(row, '', asJson, asJson) // Both came with the same format.
+/**
+ * The JSON of a program's row. Throws if it cannot be replicated. `table` names the table in the error.
+ * A migration may catch that error and store it, so only a reducer's error `advises`.
+ */
+export const jsonOfRow = (table: string, key: string, row: unknown, asJson = !hasFormerReads(), advises = false): string => {
+  const flaw = findFlaw(row, '', asJson, advises)
   if (flaw !== null) throw new TypeError(describeFlaw({ ...flaw, path: `${table}[${JSON.stringify(key)}]${flaw.path}` }))
   return stateToJson(row)
 }

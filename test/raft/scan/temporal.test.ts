@@ -29,6 +29,10 @@ describe('a value of Temporal in a command', () => {
       command,
     )
 
+  it.each([instant(0), new Date(0)])('is refused as the result of a toJSON, of which JSON would make {}', (at) => {
+    expect(proposing(json(), { at: { toJSON: () => at } })).toThrow(/value\.at is a (Date|Temporal.Instant)/)
+  })
+
   describe.each([
     ['json()', json()],
     ['t.unknown', json(t.type({ at: t.unknown }))],
@@ -41,7 +45,7 @@ describe('a value of Temporal in a command', () => {
       ['toString()', Temporal.PlainDate.from('2030-01-01')],
     ])('which asks for its %s', (advice, at) => {
       expect(proposing(codec, { at: [at] })).toThrow(/^value\.at\[0\] is a Temporal\./)
-      expect(proposing(codec, { at: [at] })).toThrow(`(write its ${advice})`)
+      expect(proposing(codec, { at: [at] })).toThrow(`(write its ${advice}`)
     })
   })
 
@@ -105,6 +109,15 @@ describe('a value of Temporal in a state', () => {
     }
     const { send } = clusterOf(scanMachine(reducer, { wait: new Temporal.Duration() }, { codec }))
     expect(send(0, [1_500, 0])).toMatchObject([{ result: 0 }, { result: 500 }])
+  })
+
+  it('is refused with the cause if its codec drops the nanoseconds', () => {
+    const at = asText(Temporal.Instant, (value) => String(instant(value.epochMilliseconds)))
+    const reducer = (state: { at: Temporal.Instant }) => void (state.at = instant(1).add({ nanoseconds: 1 }))
+    const message = expect.stringMatching(/^state\.at is a Temporal.Instant, .* round it to milliseconds/)
+    expect(clusterOf(scanMachine(reducer, { at: instant(0) }, { codec: t.type({ at }) })).send(0, [0])).toMatchObject([
+      { error: { message } },
+    ])
   })
 
   it('is refused without a codec, and so is such an answer', () => {

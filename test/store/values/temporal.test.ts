@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
-import { answer, shallow, slice, table } from '../../../streams/store.js'
+import { answer, shallow, slice, table, tableFrom } from '../../../streams/store.js'
 import { validQueryKey } from '../../../streams/store/read/queryError.js'
 import { sameValue } from '../../../streams/testing/checkers/answers.js'
 import { counter, storeCluster } from '../cluster.js'
@@ -18,7 +18,6 @@ describe('a store refuses a value of Temporal, and says what to write', () => {
       sent: reducer(t.unknown, () => undefined),
       field: reducer((draft) => void (draft.at = at)),
       row: reducer(({ rows }) => rows.set('a', { at })),
-      search: reducer(({ rows }) => void rows.by('at', at)),
       reply: reducer(() => answer(at)),
     }),
   })
@@ -30,13 +29,20 @@ describe('a store refuses a value of Temporal, and says what to write', () => {
     expect(() => validQueryKey('a', { at })).toThrow(advice)
     const everyMs = Temporal.Duration.from('PT1H') as never
     const store = storeCluster({ counter }).make('n1')
-    expect(() => store.schedule('job', { everyMs }, () => undefined)).toThrow("not a Temporal.Duration (write its total('milliseconds'))")
+    expect(() => store.schedule('job', { everyMs }, () => undefined)).toThrow(
+      "not a Temporal.Duration (write its total('milliseconds') or its toString())",
+    )
   })
 
-  it.each([log.field(), log.row(), log.search(), log.reply()])('in $type, unless each replica stores the message', (command) => {
+  it.each([log.field(), log.row(), log.reply()])('in $type, unless each replica stores the message', (command) => {
     const problemIn = (logFormat: number) => root.reduce(root.initial, command, 1, { ...newestRules, logFormat }).problem
     expect(problemIn(4)).toContain(advice)
     expect(problemIn(3)).toBe(problemIn(4)!.replace(advice, ''))
+  })
+
+  it('but not in the functions of a migration, which each replica runs, and whose errors it may store', () => {
+    expect(() => tableFrom({ a: { at } }).get('a')).toThrow(/class Instant: only/)
+    expect(() => table<{ at: number }>().index('at').by('at', at)).toThrow(/not a Temporal.Instant\.$/)
   })
 })
 
