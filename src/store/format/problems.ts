@@ -20,6 +20,11 @@ export const earlyWriteProblem = (type: string, part: string, version: number): 
   `${earlyWrite}, and ${type} writes a value into ${part} that the migration to version ${version} would change. Dispatch it again after ` +
   `the activation. To run it before, read \`version\` in the reducer, and write the former shape (docs/versions.md#run-new-code-on-the-old-state).`
 
+/** The same for a command whose writes the leader cannot judge. */
+export const unjudgedWriteProblem = (type: string, version: number): string =>
+  `${earlyWrite}, and the migration to version ${version} fails or is missing, so it may later change what ${type} writes. Roll back, ` +
+  `or mend the migration. Or read \`version\` in the reducer, and write the former shape (docs/versions.md#run-new-code-on-the-old-state).`
+
 export const isEarlyWrite = (problem: string): boolean => problem.startsWith(earlyWrite)
 
 export const isNotInForce = (problem: string): boolean => problem.startsWith(notInForce)

@@ -1,12 +1,13 @@
+import { unlessThrown } from '../../thrown.js'
 import { supports } from '../format/formats.js'
-import { earlyWriteProblem } from '../format/problems.js'
+import { earlyWriteProblem, unjudgedWriteProblem } from '../format/problems.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
 import { forReaders } from '../values/forReaders.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { partAt, type State } from '../values/state.js'
 import { versionsAfter } from './formerCode.js'
 import type { AppCode, Migration } from './migration.js'
-import { extents, findChanged, sampleOf } from './sample.js'
+import { briefExtent, type Extent, findChanged, sampleOf, wholeExtent, writtenExtent } from './sample.js'
 import { checkFields, checkNoneForgotten } from './trial.js'
 import { writtenIn } from './written.js'
 
@@ -15,27 +16,32 @@ import { writtenIn } from './written.js'
  * written. A reducer that has not read `version` may write cents, which the migration would take for euros.
  */
 
-/** `rootReducer.reduce`, which refuses such a write if the migration would change it. */
+/** `rootReducer.reduce`, which refuses such a write if the migration would change it, or if nobody can tell. */
 export const refuseEarlyWrites = ({ rootReducer, migrations, version: own }: AppCode): RootReducer['reduce'] => {
   const { reduce, initial } = rootReducer
   return (state, command, version, rules, now, adaptContext) => {
     // In a former format each replica reduces, so a command that applied then must apply now.
     const isEarly = version < own && supports(rules ?? {}, 'changes')
-    const steps = isEarly ? versionsAfter(version, own).flatMap((to) => migrations[to] ?? []) : []
-    if (steps.length === 0) return reduce(state, command, version, rules, now, adaptContext)
+    if (!isEarly) return reduce(state, command, version, rules, now, adaptContext)
     const read = { hasVersion: false }
     const get = (): number => {
       read.hasVersion = true
       return version
     }
     const reduced = reduce(state, command, version, rules, now, (context) => Object.defineProperty(context, 'version', { get }))
-    const path = read.hasVersion ? null : findMigratedWrite(migrationOf(steps, initial), state, reduced.state)
-    if (path === null) return reduced
+    const steps = versionsAfter(version, own).map((to) => migrations[to] ?? missingMigration)
+    const verdict = read.hasVersion ? kept : judgeWrites(migrationOf(steps, initial), state, reduced.state)
+    if (verdict._tag === 'Kept') return reduced
+    if (verdict._tag === 'Unjudged') return { state, problem: unjudgedWriteProblem(command.type, own) }
     // Other keys may be ids, which a page must not learn.
-    const [name = '', field = ''] = path.map(String)
+    const [name = '', field = ''] = verdict.path.map(String)
     const part = partAt(initial, [name, field]) === undefined ? name : `${name}.${field}`
     return { state, problem: earlyWriteProblem(command.type, part, own) }
   }
+}
+
+const missingMigration: Migration = () => {
+  throw new Error('The migration is missing.')
 }
 
 /** Throws if the migrations do, or if their trial would fail because they lose a part of this state. */
@@ -48,20 +54,25 @@ const migrationOf =
     return state
   }
 
-/** The path to a written value that the migration would change. Null if there is none. */
-const findMigratedWrite = (migrate: Migration, before: State, after: State): ReadonlyArray<string | number> | null => {
+/** What the migration would do to the values that a command has written. `Unjudged`: it fails. */
+type Verdict =
+  { readonly _tag: 'Kept' } | { readonly _tag: 'Changed'; readonly path: ReadonlyArray<string | number> } | { readonly _tag: 'Unjudged' }
+
+const kept: Verdict = { _tag: 'Kept' }
+
+const judgeWrites = (migrate: Migration, before: State, after: State): Verdict => {
   const written = writtenIn(before, after)
-  if (written === null) return null
-  for (const extent of extents)
-    try {
-      return findChanged(written, migrate(sampleOf(written, extent) as State), extent)
-    } catch {
-      continue
-    }
-  try {
-    migrate(forReaders(before))
-    return findChanged(written, undefined, extents[0]!)
-  } catch {
-    return null // It fails without the command too, so it cannot be activated. That must not stop all commands.
+  if (written === null) return kept
+  const verdictOn = (migrated: unknown, extent: Extent): Verdict => {
+    const path = findChanged(written, migrated, extent)
+    return path === null ? kept : { _tag: 'Changed', path }
   }
+  const judgeSample = (extent: Extent): Verdict | undefined =>
+    unlessThrown(() => verdictOn(migrate(sampleOf(written, extent) as State), extent))
+  const verdict = judgeSample(briefExtent) ?? judgeSample(wholeExtent)
+  if (verdict !== undefined) return verdict
+  const failsByCommand = unlessThrown(() => migrate(forReaders(before))) !== undefined
+  if (failsByCommand) return verdictOn(undefined, briefExtent)
+  // The version is activated once the bad row is mended. Until then, that row must not stop unrelated commands.
+  return judgeSample(writtenExtent) ?? { _tag: 'Unjudged' }
 }

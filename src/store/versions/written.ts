@@ -4,7 +4,10 @@ import { isBytes } from '../values/plain.js'
 import { isRecord } from '../values/state.js'
 import { internals, isTable } from '../values/tableInternals.js'
 
-/* The values that a command has written. A deletion writes none, and neither does a move within an array. */
+/*
+ * The values that a command has written. A new collection is one, also if it is empty. A deletion writes none, and
+ * neither does a move within an array.
+ */
 
 /** A value of the next state that is written, or that has written parts. */
 export interface Written {
@@ -25,8 +28,15 @@ export const writtenIn = (before: unknown, after: unknown): Written | null => {
     const part = writtenIn(former, next)
     if (part !== null) parts.set(key, part)
   }
-  return parts.size === 0 ? null : { value: after, parts }
+  return parts.size === 0 && shapeOf(before) === shapeOf(after) ? null : { value: after, parts }
 }
+
+const shapeOf = (value: unknown): 'list' | 'table' | 'record' | 'leaf' =>
+  Array.isArray(value) ? 'list' : isTable(value) ? 'table' : isRecord(value) ? 'record' : 'leaf'
+
+/** True for two empty lists, two empty tables or two empty records. */
+export const areBothEmpty = (a: unknown, b: unknown): boolean =>
+  shapeOf(a) === shapeOf(b) && [a, b].every((one) => (isTable(one) ? one.size : Object.keys(one as object).length) === 0)
 
 export const isSameLeaf = (a: unknown, b: unknown): boolean => a === b || (isBytes(a) && isBytes(b) && byBytes(a, b) === 0)
 

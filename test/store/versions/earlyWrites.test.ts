@@ -30,8 +30,10 @@ const toCents = (shop: Shop, convert: (one: Item) => object = inCents) => ({
   rows: mapRows(shop.rows, convert),
 })
 
+const unjudged = 'unjudged'
+
 /** Gives the problem of each recipe at one leader with the code of version 2, while version 1 is active. */
-const leaderOf = (size: number, migrate: (shop: Shop) => unknown = toCents, logFormat = newestRules.logFormat) => {
+const leaderOf = (size: number, migrate: ((shop: Shop) => unknown) | null = toCents, logFormat = newestRules.logFormat) => {
   let next: Recipe
   const shop = slice({
     name: 'shop',
@@ -39,12 +41,16 @@ const leaderOf = (size: number, migrate: (shop: Shop) => unknown = toCents, logF
     reducers: (reducer) => ({ changed: reducer((draft, _, context) => void next(draft as never, context)) }),
   })
   const rootReducer = new RootReducer({ shop })
-  const reduce = refuseEarlyWrites({ rootReducer, version: 2, migrations: { 2: (state) => ({ shop: migrate(state['shop'] as Shop) }) } })
+  const migrations: Record<number, Migration> = migrate === null ? {} : { 2: (state) => ({ shop: migrate(state['shop'] as Shop) }) }
+  const reduce = refuseEarlyWrites({ rootReducer, version: 2, migrations })
   return (recipe: Recipe, version = 1) => {
     next = recipe
     const { state, problem } = reduce(rootReducer.initial, shop.changed(), version, { ...newestRules, logFormat })
     expect(state === rootReducer.initial).toBe(problem !== null)
-    return problem === null ? null : (/writes a value into (\S+)/.exec(problem)?.[1] ?? problem)
+    if (problem === null) return null
+    return /fails or is missing.*Roll back.*read `version`/.test(problem)
+      ? unjudged
+      : (/writes a value into (\S+)/.exec(problem)?.[1] ?? problem)
   }
 }
 
@@ -76,6 +82,35 @@ describe.each([5, 200])('before the activation, with collections of %i members,'
     ['deletes an item in a row', (draft) => draft.rows.get('k2')!.fees.shift()],
     ['moves items', (draft) => draft.list.reverse()],
   ])('a command passes that %s', (_, recipe) => expect(problemOf(recipe)).toBeNull())
+
+  it.each<[string, object, object]>([
+    ['list', [], ['admin']],
+    ['record', {}, { admin: true }],
+    ['list that the migration turns into a record', [], {}],
+  ])('a new empty %s is a write', (_, empty, migrated) => {
+    const revoked: Recipe = (draft) => Object.assign(draft.rows.get('k2')!, { roles: empty })
+    const giving = (roles: object) => leaderOf(size, (shop) => ({ ...shop, rows: mapRows(shop.rows, (row) => ({ ...row, roles })) }))
+    expect([giving(migrated)(revoked), giving(empty)(revoked)]).toEqual(['shop.rows', null])
+  })
+
+  it('one row at which the migration fails neither switches the check off, nor stops other commands', () => {
+    const failingAtOne = leaderOf(size, (shop) => {
+      const convert = (one: Item) => {
+        if (one.name === 'k1') throw new Error('a bad row')
+        return inCents(one)
+      }
+      return { ...shop, sum: 100 * shop.sum, list: shop.list.map(convert), rows: mapRows(shop.rows, convert) }
+    })
+    const recipes: Recipe[] = [
+      (draft) => (draft.sum += 500),
+      (draft) => (draft.list[3]!.price = 500),
+      (draft) => (draft.list[1]!.price = 500),
+      (draft) => draft.visits++,
+      (draft) => (draft.list[3]!.name = 'tea'),
+      (draft) => (draft.list[1]!.name = 'mended'),
+    ]
+    expect(recipes.map((recipe) => failingAtOne(recipe))).toEqual(['shop.sum', 'shop.list', unjudged, null, null, null])
+  })
 
   it('each command is judged by itself', () => {
     const onlyDear = leaderOf(size, (shop) => ({ ...shop, sum: Math.min(shop.sum, 10) }))
@@ -122,7 +157,7 @@ it.each([false, true])('a migration that writes into bytes changes no state (it 
   let logo
   wiping((draft) => draft.visits++)
   wiping((draft) => (draft.visits = logo = draft.logo[0]! + 1))
-  expect([logo, wiping((draft) => (draft.logo = Uint8Array.of(2)))]).toEqual([2, isThrowing ? null : 'shop.logo'])
+  expect([logo, wiping((draft) => (draft.logo = Uint8Array.of(2)))]).toEqual([2, isThrowing ? unjudged : 'shop.logo'])
 })
 
 it('the cost follows the change, and not the state', () => {
@@ -133,16 +168,20 @@ it('the cost follows the change, and not the state', () => {
   expect(converted).toBe(3)
 })
 
-it('a write that makes the migration throw is refused, but a migration that always throws stops no command', () => {
+it('a write that makes the migration throw is refused, and so is each write under a migration that always throws', () => {
   const throwingAbove = (limit: number) => (shop: Shop) => {
     if (shop.sum > limit) throw new Error('too much')
     return shop
   }
-  expect([0, -1].map((limit) => leaderOf(5, throwingAbove(limit))((draft) => draft.sum++))).toEqual(['shop.sum', null])
+  expect([0, -1].map((limit) => leaderOf(5, throwingAbove(limit))((draft) => draft.sum++))).toEqual(['shop.sum', unjudged])
 })
 
-it('a migration that forgets a field stops no command, because its trial fails', () => {
-  expect(leaderOf(5, ({ sum: _, ...others }) => others)((draft) => draft.sum++)).toBeNull()
+it.each([
+  ['forgets a field', ({ sum: _, ...others }: Shop) => others],
+  ['is missing', null],
+])('under a migration that %s, only a deletion or a reducer that reads `version` passes', (_, migrate) => {
+  const recipes: Recipe[] = [(draft) => draft.visits++, (draft) => draft.rows.delete('k2'), (draft, { version }) => (draft.sum += version)]
+  expect(recipes.map((recipe) => leaderOf(5, migrate)(recipe))).toEqual([unjudged, null, null])
 })
 
 it('nothing is refused after the activation, or in the log of a former format', () => {
