@@ -52,8 +52,8 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
   readonly onPage?: (user: UserOf<Result>) => TeardownLogic
   /**
    * Returns true if the user may dispatch the command. With any other value the command is `Refused`, and a string
-   * becomes the message. The command has the schema's output as its payload, and the `version` that it was made for. It
-   * is required if pages have users. Default: true.
+   * becomes the message. The command is the one that the reducer will get: it has the schema's output as its payload,
+   * and that of an outdated page is converted. It is required if pages have users. Default: true.
    */
   readonly mayDispatch?: (
     command: StoreCommand & { readonly type: Type; readonly version?: number },

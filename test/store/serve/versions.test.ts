@@ -79,6 +79,18 @@ describe('a page that names its version', () => {
     expect([page.optimistic.getState(), store.getState()['till']]).toEqual([{ till: { euros: 3 } }, { cents }])
   })
 
+  it('is judged by `mayDispatch` for the command that the reducer gets', async () => {
+    const judged: unknown[] = []
+    const { store, open } = await deployed(converting, {
+      mayDispatch: (command) => judged.push(command) > 0 && Number(command.payload) <= 500,
+    })
+    const page = await open(former)
+    await store.activate()
+    const ends = [await firstValueFrom(page.dispatch(formerTill.paid(500))), await firstValueFrom(page.dispatch(formerTill.paid(5)))]
+    expect([ends, store.getState()['till']]).toMatchObject([[{ _tag: 'Refused' }, { _tag: 'Reduced' }], { cents: 800 }])
+    expect(judged).toEqual([50_000, 500].map((payload) => ({ type: 'till/paid', payload, version: 2 })))
+  })
+
   it.each([
     ['reach an internal reducer', true, 'Refused'],
     ['give a reducer a frozen payload', false, 'Reduced'],
