@@ -1,8 +1,8 @@
 import { isStandardSchema, validated } from '../options/standardSchema.js'
 import type { State } from '../store/values/state.js'
-import { isObjectLiteral, partAt } from './fields.js'
+import { isObjectLiteral, partAt } from '../store/values/records.js'
 import { definitionOf } from './layout.js'
-import { mapFields, mapItems, mapPairs, missingIn, without } from './pairs.js'
+import { mapFields, mapItems, mapPairs, missingIn, without } from '../store/values/pairs.js'
 
 /**
  * Stored JSON without the fields that a Standard Schema strips. Such a schema runs only in `encode`, so that a server

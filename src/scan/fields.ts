@@ -1,7 +1,8 @@
-import { freeze, isDraftable } from 'immer'
+import { freeze } from 'immer'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
-import { isRecord, type State } from '../store/values/state.js'
+import { fieldsOf, isPlainRecord, lacks } from '../store/values/records.js'
+import { isRecord } from '../store/values/state.js'
 
 /*
  * A new top-level field of the seed is added to the state once. The log remembers the fields of all seeds, so a field
@@ -20,20 +21,6 @@ export interface Fields {
   /** The other fields that came with or after the newest field of this seed. This code may be older than they are. */
   readonly later: ReadonlyArray<string>
 }
-
-export const isPlainRecord = (value: unknown): value is State => isRecord(value) && isDraftable(value)
-
-/** True for what `{}` makes, in any realm. It asks the prototype, because a user's key may be `constructor`. */
-export const isObjectLiteral = (value: unknown): value is State =>
-  isPlainRecord(value) && (Object.getPrototypeOf(value) as object | null)?.constructor?.name === 'Object'
-
-/** An own field or item. Undefined if the value has none with this key. */
-export const partAt = (value: unknown, key: string | number): unknown =>
-  typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
-
-export const fieldsOf = (value: unknown): ReadonlyArray<string> => (isPlainRecord(value) ? Object.keys(value) : [])
-
-export const lacks = (value: unknown, field: string): boolean => isPlainRecord(value) && !Object.hasOwn(value, field)
 
 export const compareSeed = (seed: unknown, history: SeedHistory | null): Fields => {
   if (history === null) return { history, added: [], later: [] }

@@ -1,4 +1,4 @@
-import { isObjectLiteral } from './fields.js'
+import { isObjectLiteral } from '../store/values/records.js'
 
 const maxDepth = 256
 /** About the length of a number with its comma. */

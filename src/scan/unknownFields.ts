@@ -1,8 +1,8 @@
 import { classOf } from '../options/kind.js'
 import type { State } from '../store/values/state.js'
-import { fieldsOf, isPlainRecord, lacks, partAt } from './fields.js'
+import { fieldsOf, isPlainRecord, lacks, partAt } from '../store/values/records.js'
 import type { Layout } from './layout.js'
-import { type Change, mapPairs, without } from './pairs.js'
+import { type Change, mapPairs, without } from '../store/values/pairs.js'
 
 /*
  * A schema checks the fields that it knows, and removes none. In the leader's state, an object carries each stored

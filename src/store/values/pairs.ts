@@ -1,5 +1,5 @@
-import type { State } from '../store/values/state.js'
-import { isObjectLiteral, lacks, partAt } from './fields.js'
+import { isObjectLiteral, lacks, partAt } from './records.js'
+import type { State } from './state.js'
 
 /* A state, its stored JSON and what a codec makes of them mostly have one form, so their objects can be paired. */
 

@@ -1,0 +1,18 @@
+import { isDraftable } from 'immer'
+import { isRecord, type State } from './state.js'
+
+/* Questions about the fields of any value. They never throw. */
+
+export const isPlainRecord = (value: unknown): value is State => isRecord(value) && isDraftable(value)
+
+/** True for what `{}` makes, in any realm. It asks the prototype, because a user's key may be `constructor`. */
+export const isObjectLiteral = (value: unknown): value is State =>
+  isPlainRecord(value) && (Object.getPrototypeOf(value) as object | null)?.constructor?.name === 'Object'
+
+/** An own field or item. Undefined if the value has none with this key. */
+export const partAt = (value: unknown, key: string | number): unknown =>
+  typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
+
+export const fieldsOf = (value: unknown): ReadonlyArray<string> => (isPlainRecord(value) ? Object.keys(value) : [])
+
+export const lacks = (value: unknown, field: string): boolean => isPlainRecord(value) && !Object.hasOwn(value, field)
