@@ -1,4 +1,4 @@
-import { annotate, annotationIn, contentIn, hasKey, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, asksForOutcomes, contentIn, hasKey, kindIn, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
@@ -27,4 +27,8 @@ export const isResent = (batch: Batch): boolean => {
 
 /** The first command of a batch that goes to a second leader. */
 export const asResent = (command: Uint8Array): Uint8Array =>
-  hasKey(command) ? annotate(Kind.KeyedResent, contentIn(command), annotationIn(command)) : annotate(Kind.Resent, contentIn(command))
+  annotate(
+    hasKey(command) ? Kind.KeyedResent : Kind.Resent,
+    contentIn(command),
+    asksForOutcomes([command]) ? annotationIn(command) : noBytes,
+  )

@@ -2,6 +2,7 @@ import { either } from 'fp-ts'
 import { areSameBytes } from '../platform.js'
 import { isInstance } from '../thrown.js'
 import type { TimeSliced } from '../service/timeSlices.js'
+import { withFilledFields } from '../store/values/pairs.js'
 import { isBytes } from '../store/values/plain.js'
 import type { Checked, Code, Forms } from './code.js'
 import { withoutConverted } from './convertedFields.js'
@@ -21,11 +22,18 @@ import { carriesRow, carryingUnknown, type Symbols, withCarried } from './unknow
 
 /** How the codec of one server fits a stored state. */
 export type CodecFit<S = unknown> =
-  | { readonly _tag: 'Fits'; readonly checked: Checked<S> }
+  /** `hasDefaults`: the codec has added fields that the log lacks. */
+  | { readonly _tag: 'Fits'; readonly checked: Checked<S>; readonly hasDefaults?: boolean }
   /** `Unreadable`: `decode` throws. `Unwritable`: `encode` throws, changes a value, or would lose a field. */
   | { readonly _tag: 'Unreadable' | 'Unwritable'; readonly why: string }
 
 class LostFields extends Error {}
+
+/** What the slices of one check have found so far. */
+interface Found {
+  readonly symbols: Symbols
+  hasDefaults: boolean
+}
 
 export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<CodecFit<S>> {
   if (either.isLeft(replica.value))
@@ -36,14 +44,14 @@ export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<C
   const state = replica.value.right
   if (code.isJson) return { _tag: 'Fits', checked: { state, stored: state, carries: false } }
   try {
-    const symbols: Symbols = new Map()
+    const found: Found = { symbols: new Map(), hasDefaults: false }
     const stored = storedToCheck(code, replica, state)
-    const forms = yield* convertInSlices(code.layout, { state, stored }, (slice) => rewrite(code, replica, slice, symbols))
-    return { _tag: 'Fits', checked: { ...(forms as Forms<S>), carries: symbols.size > 0 } }
+    const forms = yield* convertInSlices(code.layout, { state, stored }, (slice) => rewrite(code, replica, slice, found))
+    return { _tag: 'Fits', checked: { ...(forms as Forms<S>), carries: found.symbols.size > 0 }, hasDefaults: found.hasDefaults }
   } catch (thrown) {
     const why = isInstance(thrown, LostFields)
       ? `The leader's codec would drop stored fields (${thrown.message}): deploy a codec that knows or keeps them.`
-      : `The leader's codec refuses the stored state: deploy a codec that accepts it. ${code.describe(thrown).text}`
+      : `The leader's codec refuses the stored state: deploy a codec that accepts it. If it lacks a field, let that field be optional. ${code.describe(thrown).text}`
     return { _tag: 'Unwritable', why }
   }
 }
@@ -73,13 +81,15 @@ const refuseLoss = (paths: ReadonlyArray<string>): void => {
 }
 
 /** The readers' state `seen` only lends its unchanged parts, because a reader may have changed a `Date` in it. */
-const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }: Forms, symbols: Symbols): Forms => {
+const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }: Forms, found: Found): Forms => {
   const data = bytesOf(stored)
   const decoded = decodeState(code, data, replica.fields)
   const written = code.encode(decoded)
   if (areSameBytes(data, written)) return { state: shareParts(seen, decoded), stored }
   const restored = code.decode(written)
   code.checkValues(decoded, restored)
+  // The next leader checks what this one stores, and a schema may refuse its own default.
+  code.checkValues(restored, code.decode(code.encode(restored)))
   const state = shareParts(seen, restored)
   const before = jsonIn(data)
   const after = jsonIn(written)
@@ -90,7 +100,8 @@ const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }:
     if (hasShrunk) code.warnOnce(shorterEncoding)
     return { state, stored: written }
   }
-  const whole = keepUnknown(code, replica, before, { state, stored: after }, symbols)
+  found.hasDefaults ||= withFilledFields(before, after) !== before
+  const whole = keepUnknown(code, replica, before, { state, stored: after }, found.symbols)
   if (code.layout !== null) return { ...whole, stored: shareParts(stored, shareParts(whole.state, whole.stored)) }
   return { ...whole, stored: whole.stored === after ? written : bytesOf(whole.stored) }
 }

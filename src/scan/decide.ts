@@ -11,6 +11,7 @@ import { fieldsOf, isPlainRecord, lacks } from '../store/values/records.js'
 import { compareSeed, historyWith, withFields } from './fields.js'
 import type { Followed } from './follow.js'
 import { refusalWithKey } from './keys/refusal.js'
+import type { Mark } from './marks.js'
 import { isOversized } from './oversized.js'
 import { noPieces, type Replica, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
@@ -37,18 +38,20 @@ export interface Offered {
   readonly command: Uint8Array
   /** It goes into the annotation. */
   readonly re: number | undefined
-  /** True if another server has proposed it, whose codec accepts it unchanged. */
-  readonly isMarked?: boolean
+  /** It is there if another server has proposed the command. Null: that server's codec does not accept it unchanged. */
+  readonly mark?: Mark | null | undefined
   /** It is there if the command has an idempotency key. */
   readonly keys?: KeyChange | undefined
 }
 
 /** Reduces a command. Whatever the user's code throws becomes its outcome. */
 export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
-  const { command, re, keys } = offered
+  const { command, re, keys, mark } = offered
+  // The entry keeps the command as it was sent, because its proposer looks for those bytes before it sends them again.
+  let admitted = command
   try {
     if (fit._tag !== 'Fits') throw new Error(fit.why)
-    if (offered.isMarked === true) code.checkCommand(command)
+    if (mark !== undefined) admitted = code.admitCommand(command, mark)
   } catch (thrown) {
     // A leader with other code may run this command, so its key is not remembered.
     return failed(tip, offered, { threw: { ...code.describe(thrown), isOfCodec: true, isOfLeader: true } }, thrown)
@@ -56,12 +59,12 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
   let hasReachedReducer = false
   try {
     const previous = fit.checked.state
-    let decoded = code.decodeCommand(command)
+    let decoded = code.decodeCommand(admitted)
     hasReachedReducer = true
     const { state, result, isAnswer, checked } = code.reduce(previous, decoded, {
       checked: fit.checked,
       complete: (returned) => carryingLike(keepLaterFields(code, tip, previous, returned), previous, tip.fields.later),
-      decodeAgain: () => (decoded = code.decodeCommand(command)),
+      decodeAgain: () => (decoded = code.decodeCommand(admitted)),
     })
     const [change, replica] = record(code, tip, previous, checked!, tip.origin !== 'Log')
     const computed = { value: result }

@@ -41,6 +41,19 @@ export const excerptOf = (layout: Layout, next: unknown, previous: unknown): Exc
 /** The value with empty collections. */
 export const withoutRows = (layout: Layout, value: unknown): unknown => excerptOf(layout, value, value).value
 
+/** The value with only the last row of each collection. */
+export const withLastRows = (layout: Layout, value: unknown): unknown => {
+  if (layout === null) return value
+  if (Array.isArray(value) && 'rows' in layout) return value.slice(-1).map((row) => withLastRows(layout.rows, row))
+  if (!isObjectLiteral(value)) return value
+  if ('fields' in layout) return mapFields(value, (part, key) => withLastRows(layout.fields.get(key) ?? null, part))
+  return Object.fromEntries(
+    keysOf(value)
+      .slice(-1)
+      .map((key) => [key, withLastRows(layout.rows, value[key])]),
+  )
+}
+
 /** Null if the codec must see the part as a whole. */
 const cut = (layout: Layout, next: unknown, previous: unknown): Excerpt | null => {
   if (layout === null) return null

@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import { lazy } from '../lazy.js'
+import { isStandardSchema } from '../options/standardSchema.js'
 
 /**
  * The places of a state at which its schema judges each row by itself. Null: the schema must see this part as a whole,
@@ -28,7 +29,7 @@ export const layoutOf = (root: unknown): Layout => {
 }
 
 const layoutOfNode = (schema: unknown, below: (part: unknown) => Layout): Layout => {
-  const node = zodNodeOf(schema) ?? ioTsNodeOf(schema)
+  const node = isStandardSchema(schema) ? zodNodeOf(schema) : ioTsNodeOf(schema)
   if (node === null) return null
   if ('inner' in node) return below(node.inner)
   if ('row' in node) return { rows: below(node.row) }

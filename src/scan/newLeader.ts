@@ -10,5 +10,5 @@ export type Finding = 'Unseen' | 'Unfit' | 'Fit' | 'UpkeepDue' | 'UpkeepTried'
 export const nextFinding = (finding: Finding, { origin, fields }: Replica, fit: CodecFit, hasUpkeep: boolean): Finding => {
   if (fit._tag !== 'Fits') return 'Unfit'
   if (finding === 'UpkeepDue' || finding === 'UpkeepTried') return 'UpkeepTried'
-  return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0) ? 'UpkeepDue' : 'Fit'
+  return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0 || fit.hasDefaults === true) ? 'UpkeepDue' : 'Fit'
 }

@@ -73,7 +73,7 @@ export const readState = <S>(code: Code<S>, stored: unknown, fields: Fields): ei
   if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, fields.added))
   return either.tryCatch(
     () => {
-      const state = code.conceal(decodeState(code, bytesOf(stored), fields))
+      const state = code.forReaders(() => decodeState(code, bytesOf(stored), fields), stored)
       return isBytes(stored) ? state : shareParts(freeze(stored, true), state)
     },
     (thrown) => thrown,

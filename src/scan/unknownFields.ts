@@ -10,7 +10,7 @@ import { type Change, mapPairs, without } from '../store/values/pairs.js'
  * row, and merge as other fields do. No reader gets that state.
  *
  *   stored   { name: 'ann', phone: '555' }
- *   state    { name: 'ann', [symbol of phone]: Carried }
+ *   state    { name: 'ann', [symbol of phone]: its carrier }
  */
 
 interface Field {
@@ -20,23 +20,22 @@ interface Field {
   readonly value: unknown
 }
 
-/** immer would make a draft of a plain object, and a log line would show its contents. */
-class Carried {
-  readonly #field: Field
+/**
+ * A function stands for each field. A deep copy, such as that of lodash, takes a function along as it is. immer makes no
+ * draft of it, and a log line shows no contents.
+ */
+const fieldsOfCarriers = new WeakMap<object, Field>()
 
-  constructor(field: Field) {
-    this.#field = field
-  }
-
-  get field(): Field {
-    return this.#field
-  }
+const carrierOf = (field: Field): object => {
+  const carrier = (): void => undefined
+  fieldsOfCarriers.set(carrier, field)
+  return carrier
 }
 
 const carriedBy = (value: unknown): ReadonlyArray<Field & { readonly symbol: symbol }> =>
   (typeof value === 'object' && value !== null ? Object.getOwnPropertySymbols(value) : []).flatMap((symbol) => {
-    const carried: unknown = Reflect.get(value as object, symbol)
-    return carried instanceof Carried ? { ...carried.field, symbol } : []
+    const field = fieldsOfCarriers.get(Reflect.get(value as object, symbol) as object)
+    return field === undefined ? [] : { ...field, symbol }
   })
 
 /** The symbol of each key, for one check of a state. */
@@ -47,7 +46,7 @@ export const carryingUnknown = <S>(state: S, written: unknown, stored: unknown, 
   const symbolOf = (key: string): symbol => symbols.get(key) ?? symbols.set(key, Symbol('unknown field')).get(key)!
   const mark: Change = (own, whole) => {
     const fields = Object.entries(whole).flatMap(([key, value], at) => (lacks(own, key) ? { at, key, value } : []))
-    return fields.length === 0 ? own : { ...own, ...Object.fromEntries(fields.map((field) => [symbolOf(field.key), new Carried(field)])) }
+    return fields.length === 0 ? own : { ...own, ...Object.fromEntries(fields.map((field) => [symbolOf(field.key), carrierOf(field)])) }
   }
   return mapPairs(state, mapPairs(written, stored, mark, agree), (own, marked) => carryingLike(own, marked), agree) as S
 }

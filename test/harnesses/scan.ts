@@ -15,6 +15,7 @@ import { runExcerptOracle } from '../raft/scan/excerptOracle.js'
 import { runKeyOutage } from '../raft/scan/keyOutage.js'
 import { runModel } from '../raft/scan/model.js'
 import { runReducerOracle } from '../raft/scan/reducerOracle.js'
+import { runSchemaDeployments } from '../raft/scan/schemaDeployments.js'
 
 const { values } = parseArgs({
   options: {
@@ -35,10 +36,15 @@ const load = async (commit: string) => {
 
 const former = values.from === undefined ? undefined : await load(values.from)
 const model = (seed: number, build?: Library) => runModel(seed, former, build)
-const runOracle = { model, codecs: runCodecOracle, excerpts: runExcerptOracle, keys: runKeyOutage, reducers: runReducerOracle }[
-  values.oracle
-]
-if (runOracle === undefined) throw new Error('--oracle must be model, codecs, excerpts, keys or reducers.')
+const runOracle = {
+  model,
+  codecs: runCodecOracle,
+  excerpts: runExcerptOracle,
+  keys: runKeyOutage,
+  reducers: runReducerOracle,
+  schemas: runSchemaDeployments,
+}[values.oracle]
+if (runOracle === undefined) throw new Error('--oracle must be model, codecs, excerpts, keys, reducers or schemas.')
 const first = Number(values['first-seed'])
 const until = Date.now() + Number(values.minutes) * 60_000
 let seed = first

@@ -46,3 +46,13 @@ export const without = (record: State, keys: ReadonlyArray<PropertyKey>): State 
   for (const key of keys) Reflect.deleteProperty(copy, key)
   return copy
 }
+
+/**
+ * `value` with the fields that only a schema's `output` for it has. No value is replaced or removed, because `value` may
+ * be an output itself: a second transform would turn 5 euros into 50,000 cents.
+ */
+export const withFilledFields = (value: unknown, output: unknown): unknown =>
+  mapPairs(value, output, (own, whole) => {
+    const filled = missingIn(own, whole).filter((key) => whole[key] !== undefined)
+    return filled.length === 0 ? own : { ...own, ...Object.fromEntries(filled.map((key) => [key, whole[key]])) }
+  })

@@ -1,35 +1,63 @@
-import { isStandardSchema, validated } from '../../../src/options/standardSchema.js'
-import { decodeUtf8 } from '../../../src/platform.js'
+import type { either } from 'fp-ts'
+import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
+import { type AddedFields, findAddedFields, withoutAdded } from '../../../src/scan/addedFields.js'
 import type { Code } from '../../../src/scan/code.js'
 import { withoutConverted } from '../../../src/scan/convertedFields.js'
 import { jsonIn } from '../../../src/scan/fields.js'
 import { lostPaths } from '../../../src/scan/lostPaths.js'
 import { bytesOf } from '../../../src/scan/replica.js'
+import { withFilledFields } from '../../../src/store/values/pairs.js'
 import { unlessThrown } from '../../../src/thrown.js'
 import { type Codec, schemaOf } from '../wire/codec.js'
 import { outputOf } from '../wire/checkedJson.js'
+import { jsonOf } from '../wire/json.js'
 
-type CommandCheck = Pick<Code, 'isUnchangedCommand' | 'checkCommand'>
+type CommandCheck = Pick<Code, 'isUnchangedCommand' | 'findAdded' | 'admitCommand'>
 
 /** How a server's codec judges a command that is encoded already. `src/scan/marks.ts` says when it does. */
 export const commandCheckOf = <C>(codec: Codec<C>): CommandCheck => {
   const schema = schemaOf(codec)
-  if (schema === null) return { isUnchangedCommand: () => true, checkCommand: () => undefined }
+  if (schema === null) return { isUnchangedCommand: () => true, findAdded: () => [], admitCommand: (command) => command }
   if (isStandardSchema(schema))
     return {
       isUnchangedCommand: (command) => {
         const output = validated(schema, jsonIn(command), 'value')
         return output._tag === 'Right' && isJsonOf(output.right, command)
       },
-      checkCommand: (command) => {
+      findAdded: (proposed, command) => (mayHaveFields(command) ? findAddedFields(proposed, jsonIn(command)) : []),
+      admitCommand: (command, mark) => {
         const sent = jsonIn(command)
-        refuseLoss(lostPaths(sent, outputOf(schema, sent)))
+        const admitted = mark === null ? withDefaults(sent, validated(schema, sent, 'value')) : admit(schema, sent, mark.added)
+        return admitted === sent ? command : encodeUtf8(jsonOf(admitted, 'All'))
       },
     }
+  // Such a codec fills in its defaults when it decodes.
   return {
-    isUnchangedCommand: (command) => strippedBy(codec, command).length === 0,
-    checkCommand: (command) => refuseLoss(strippedBy(codec, command)),
+    isUnchangedCommand: (command) => strippedBy(codec, command, []).length === 0,
+    findAdded: () => [],
+    admitCommand: (command, mark) => {
+      if (mark !== null) refuseLoss(strippedBy(codec, command, mark.added))
+      return command
+    },
   }
+}
+
+const withDefaults = (sent: unknown, output: either.Either<string, unknown>): unknown =>
+  output._tag === 'Right' ? withFilledFields(sent, output.right) : sent
+
+/** A marked command without the added fields that this schema does not know, and with the defaults of this schema. */
+const admit = (schema: StandardSchema, sent: unknown, added: AddedFields): unknown => {
+  const known = added.length === 0 ? sent : withoutAdded(sent, added, knownPartOf(schema, sent, added))
+  const output = outputOf(schema, known)
+  refuseLoss(lostPaths(known, output))
+  return withFilledFields(known, output)
+}
+
+/** A strict schema refuses a field that it does not know, so it gets a second try without the added ones. */
+const knownPartOf = (schema: StandardSchema, sent: unknown, added: AddedFields): unknown => {
+  const output = validated(schema, sent, 'value')
+  return output._tag === 'Right' ? output.right : outputOf(schema, withoutAdded(sent, added))
 }
 
 const isJsonOf = (value: unknown, command: Uint8Array): boolean => unlessThrown(() => JSON.stringify(value)) === decodeUtf8(command)
@@ -38,7 +66,7 @@ const isJsonOf = (value: unknown, command: Uint8Array): boolean => unlessThrown(
 const mayHaveFields = ([first]: Uint8Array): boolean => first === 0x7b || first === 0x5b
 
 /** Empty also if the command cannot be searched, as a very deep one. If `decode` throws, the command fails anyway. */
-const strippedBy = <C>({ encode, decode }: Codec<C>, command: Uint8Array): ReadonlyArray<string> =>
+const strippedBy = <C>({ encode, decode }: Codec<C>, command: Uint8Array, added: AddedFields): ReadonlyArray<string> =>
   unlessThrown(() => {
     if (!mayHaveFields(command)) return []
     const decoded = decode(command)
@@ -46,7 +74,7 @@ const strippedBy = <C>({ encode, decode }: Codec<C>, command: Uint8Array): Reado
     if (isJsonOf(decoded, command)) return []
     const written = jsonIn(encode(decoded))
     return lostPaths(
-      withoutConverted(jsonIn(command), written, (json) => jsonIn(encode(decode(bytesOf(json))))),
+      withoutConverted(withoutAdded(jsonIn(command), added, written), written, (json) => jsonIn(encode(decode(bytesOf(json))))),
       written,
     )
   }) ?? []

@@ -8,7 +8,7 @@ import type { Code } from '../../../src/scan/code.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import { tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
-import { markedAmong } from '../../../src/scan/marks.js'
+import { marksAmong } from '../../../src/scan/marks.js'
 import { type Finding, nextFinding } from '../../../src/scan/newLeader.js'
 import { LeaderKeys } from './leaderKeys.js'
 import { LeaderTip, type NotYet, type Tip } from './leaderTip.js'
@@ -45,7 +45,7 @@ export class LeaderReducer {
     // Another voter gets the lead soon. If none can write, each command fails with a sentence.
     if (this.finding === 'Unfit' && this.hasSuccessor(server)) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(tip, batch, roomBytes, deadline)
-    return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
+    return entries === 'Busy' ? entries : { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
 
   /** Looks at the state at the end of the log. */
@@ -105,11 +105,11 @@ export class LeaderReducer {
     }
   }
 
-  private reduceCommands(first: Tip, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
+  private reduceCommands(first: Tip, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> | 'Busy' {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
-    const isMarked = markedAmong(batch._tag === 'Received' ? batch.message.commands : [])
+    const markAt = batch._tag === 'Received' ? marksAmong(batch.message.commands) : undefined
     let tip = first
     let room = roomBytes
     let time = now()
@@ -121,12 +121,14 @@ export class LeaderReducer {
       const decided =
         admission?._tag === 'Answered'
           ? decideByKeys(replica, admission.verdict, re)
-          : decide(code, replica, fit, { command: contentIn(command), re, keys: admission?.keys, isMarked: isMarked(entries.length) })
+          : decide(code, replica, fit, { command: contentIn(command), re, keys: admission?.keys, mark: markAt?.(entries.length) })
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs, code), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
+      // The fault may be the leader's own. Then the command waits for a new check, and perhaps for another leader.
+      if (decided.verdict.threw !== undefined && this.tip.hasLostFit(fit)) return entries.length > 0 ? entries : 'Busy'
       tip = this.after(tip, decided)
       // No reader gets a state that carries fields. The leader then applies its entry as a follower does.
       if (fit._tag !== 'Fits' || !fit.checked.carries)

@@ -2,9 +2,11 @@ import { lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { type CodecFit, codecFitOf, sharingWith } from '../../../src/scan/codecFit.js'
+import { withLastRows } from '../../../src/scan/excerpt.js'
 import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { unlessThrown } from '../../../src/thrown.js'
 import { watchDates } from './dateWatch.js'
 import type { RunningScan } from './runningScan.js'
 import type { ScanConfig } from './scanConfig.js'
@@ -19,7 +21,7 @@ export interface Tip {
 /** `Busy`: the turn is used up, so call again. `Waiting`: call again when the server has moved. */
 export type NotYet = 'Busy' | 'Waiting'
 
-/** An `encode` that has thrown may recover. So a command causes a new check after this many heartbeats. */
+/** An `encode` may begin to throw, and may recover. So a command causes a new check after this many heartbeats. */
 const heartbeatsPerCheck = 40
 
 type Followed = Omit<Tip, 'fit'> & { readonly index: LogIndex }
@@ -37,6 +39,9 @@ export class LeaderTip {
   /** The check of the state in `#followed`. */
   #check = due
   #checkedAt = 0
+  #probedAt = -Infinity
+  /** True from a failed probe until the next `find`, because `moveTo` may come between them. */
+  #isDoubted = false
 
   constructor(
     private readonly scan: RunningScan,
@@ -44,6 +49,9 @@ export class LeaderTip {
   ) {}
 
   find(server: Server, deadline: number): Tip | NotYet {
+    // The leader's own state may carry unknown fields already, so the check begins at the applied one.
+    if (this.#isDoubted) this.#followed = null
+    this.#isDoubted = false
     const followed = this.#followLog(server, deadline)
     if (typeof followed === 'string') return followed
     if (this.#check._tag === 'Due' || this.#hasExpired)
@@ -62,10 +70,24 @@ export class LeaderTip {
     this.#check = { _tag: 'Done', fit }
   }
 
+  /**
+   * True if the codec now throws for a state that has fitted, as after the loss of a key. The next `find` then checks
+   * that state again. It tries only a few rows, and seldom, because bad input makes commands fail too.
+   */
+  hasLostFit(fit: CodecFit): boolean {
+    const { encode, decode, layout, isJson } = this.scan.code
+    if (fit._tag !== 'Fits' || isJson || !this.#isLongAgo(this.#probedAt)) return false
+    this.#probedAt = this.options.scheduler.now()
+    return (this.#isDoubted = unlessThrown(() => [decode(encode(withLastRows(layout, fit.checked.state)))]) === undefined)
+  }
+
+  #isLongAgo(time: number): boolean {
+    return this.options.scheduler.now() - time >= heartbeatsPerCheck * this.options.heartbeatMs
+  }
+
   get #hasExpired(): boolean {
-    const { scheduler, heartbeatMs } = this.options
     const isRefusal = this.#check._tag === 'Done' && this.#check.fit._tag === 'Unwritable'
-    return isRefusal && scheduler.now() - this.#checkedAt >= heartbeatsPerCheck * heartbeatMs
+    return isRefusal && this.#isLongAgo(this.#checkedAt)
   }
 
   #endCheck(fit: CodecFit, index: LogIndex): CodecFit {

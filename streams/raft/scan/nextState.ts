@@ -26,7 +26,7 @@ export const nextState = <S, C>(
     const written = writeChange(storing, checked, run.next)
     return { ...run, next: written.state, checked: written }
   }
-  const next = freezeState(storing.roundTrip(run.next, previous), previous)
+  const next = freezeState(storing.roundTrip(run.next, previous, options.isUnlogged), previous)
   return { ...run, next, checked: checked && { state: next, stored: next, carries: false } }
 }
 

@@ -151,7 +151,7 @@ export function scanMachine<S, C>(
   checkArguments(reducer, options)
   const { result } = options
   const storing = storingOf(options.codec, seed)
-  const { encode, decode, conceal, seedData } = storing
+  const { encode, decode, forReaders, seedData } = storing
   const definition = { reducer, seed: decode(seedData), storing }
   if (!storing.isJson) enableMapSet()
 
@@ -164,7 +164,7 @@ export function scanMachine<S, C>(
     _tag: 'ScanMachine',
     seed: () => decode(seedData),
     reduce,
-    codec: { encode, decode: (data) => conceal(decode(data)) },
+    codec: { encode, decode: (data) => forReaders(() => decode(data), data) },
     storing,
     result,
     createServer: createScanServer,

@@ -1,4 +1,5 @@
 import { isOfScan } from '../../../src/dataKind.js'
+import { withAdded } from '../../../src/scan/marks.js'
 import { stateIn } from '../../../src/scan/snapshot.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import type { DataOwner } from '../server/contract/foreignData.js'
@@ -73,7 +74,7 @@ const maxApplyMsPerTurn = 8
 
 const raftWiringOf = (
   wiring: Wiring,
-  { code, conditions, keyLimits }: ScanConfig,
+  { code, conditions, keyLimits, tuning }: ScanConfig,
   { pending, work, scan, gate, keyedCalls }: ScanParts,
 ): Wiring => ({
   ...wiring,
@@ -84,6 +85,7 @@ const raftWiringOf = (
   electionWaiting: gate.electionWaiting,
   scan: {
     proposals: (how) => scanClients({ ...how, retries: keyedCalls }, gate, pending),
+    commandOf: (value, bytes) => withAdded(bytes, code.findAdded(value, bytes), tuning.maxCommandBytes),
     proposeOnce: keyedCalls.propose,
     changeOf: scan.changeOf,
     stateIn: (snapshot) => stateIn(code, snapshot),

@@ -1,15 +1,15 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Code } from '../../../src/scan/code.js'
-import { concealed } from '../../../src/scan/conceal.js'
+import { readerOf } from '../../../src/scan/forReaders.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import { layoutOf } from '../../../src/scan/layout.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json, schemaOf } from '../wire/codec.js'
-import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
+import { compareValues, type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
 
 /** How a scan stores its state. The states that it decodes are frozen, and share no bytes. */
-export interface Storing<S> extends Pick<Code<S>, 'isJson' | 'layout' | 'encode' | 'decode' | 'conceal' | 'seedData'> {
+export interface Storing<S> extends Pick<Code<S>, 'isJson' | 'layout' | 'encode' | 'decode' | 'forReaders' | 'seedData'> {
   readonly roundTrip: RoundTrip
 }
 
@@ -28,7 +28,7 @@ export const storingOf = <S>(option: Codec<S> | IoTsCodec<S> | undefined, seed: 
     isJson,
     roundTrip,
     layout: layoutOf(schema),
-    conceal: (state) => freezeState(concealed(schema, state) as S, state),
+    forReaders: readerOf(schema, compareValues),
     seedData: encodeSeed(seed, codec, roundTrip),
   }
 }

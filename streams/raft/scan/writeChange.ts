@@ -7,7 +7,7 @@ import { shareParts } from '../../../src/scan/sharing.js'
 import { allCarryingLike, withCarried, withoutReplaced } from '../../../src/scan/unknownFields.js'
 import { isInstance } from '../../../src/thrown.js'
 import { mutablePartsOf } from './mutableParts.js'
-import { compare, compareValues, unlessRefused } from './roundTrip.js'
+import { checkValues, compare, compareValues, unlessRefused } from './roundTrip.js'
 
 type StateCodec<S> = Pick<Code<S>, 'encode' | 'decode' | 'layout'>
 
@@ -36,9 +36,16 @@ const write = <S>(
   const json = isPatched || carries ? jsonIn(data) : undefined
   // A patch cannot tell -0 from 0, so the state becomes what the patched JSON gives.
   const restored = unlessRefused(() => codec.decode(isPatched ? bytesOf(json) : data))
+  const isIdentical = compare(value, restored, []) === 'identical'
+  // The next leader encodes what it reads. A schema may accept a field that is `undefined`, and refuse its absence.
+  if (!isIdentical)
+    checkValues(
+      restored,
+      unlessRefused(() => codec.decode(codec.encode(restored))),
+    )
   const mutable = isPatched ? mutablePartsOf(restored) : []
   // Where it can, the state itself stays, so that its unchanged parts keep their identity.
-  const isKept = compare(value, restored, []) === 'identical' && mutable.length === 0
+  const isKept = isIdentical && mutable.length === 0
   const given = isKept ? value : allCarryingLike(shareParts(value, restored), value)
   const state = carries ? withoutReplaced(given, json) : given
   const whole = carries ? withUnknownFields(codec, json, state) : json

@@ -44,10 +44,11 @@ export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): Checke
   return { write, writeCommand: write, read: parseJson }
 }
 
-/** A schema of zod has `encode` and `decode` too. */
+/** A schema of zod has `encode` and `decode` too, and one of arktype throws if they are read. */
 const isIoTs = (value: unknown): value is IoTsCodec<unknown> => {
+  if (isStandardSchema(value)) return false
   const { encode, decode } = (value ?? {}) as Partial<IoTsCodec<unknown>>
-  return !isStandardSchema(value) && typeof encode === 'function' && typeof decode === 'function'
+  return typeof encode === 'function' && typeof decode === 'function'
 }
 
 /** Throws a `TypeError` if the value does not fit. */

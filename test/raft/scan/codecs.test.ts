@@ -352,6 +352,45 @@ describe('a server that cannot write', () => {
   })
 })
 
+describe('a leader whose `encode` begins to throw for its own state', () => {
+  const key = { isLost: false }
+  const encrypting = <A>(value: A): A => {
+    if (key.isLost) throw new Error('The key is not available.')
+    return value
+  }
+  const whole = release({ ...json(), encode: (state: unknown) => json().encode(encrypting(state)) })
+  const inRows = withIoTs(t.strict({ plan: new t.Type('Secret', t.string.is, t.string.validate, encrypting) }))
+
+  it.each([
+    ['the whole state', whole],
+    ['a field of each row', inRows],
+  ])('hands over with a condition, and keeps unknown fields, if it encrypts %s', (_, losing) => {
+    const { start, run, send, servers, leader, stored } = clusterWithAnn()
+    const conditions = new Conditions()
+    key.isLost = false
+    for (const i of [0, 1, 2]) start(i, i === 0 ? losing : wide, asReplica(i === 0 ? conditions : undefined))
+    run(3_000)
+    for (const server of servers) server.transferLeadership('n1')
+    run(1_000)
+    send(0, [{ eve: bob }])
+    key.isLost = true
+    expect(send(0, [{ bob }], 5_000)).not.toMatchObject([{ _tag: 'Threw' }])
+    expect(conditions.all).toMatchObject([{ _tag: 'Unwritable', message: expect.stringContaining('The key is not available') }])
+    expect([leader()?.id === 'n1', send(1, [{ bob }])]).toMatchObject([false, [{ _tag: 'Applied' }]])
+    expect(stored()).toEqual({ users: { ann, eve: bob, bob } })
+  })
+
+  it('is not suspected for bad input, which costs no check of the whole state', () => {
+    const { deploy, send, term } = clusterWithAnn()
+    let rows = 0
+    send(0, [Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`user${i}`, bob]))])
+    deploy(withZod(z.looseObject({ plan: z.string().refine(() => ++rows) })))
+    const before = [(rows = 0), term()]
+    expect(send(0, Array(10).fill({ eve: {} }), 5_000)).toMatchObject(Array(10).fill({ _tag: 'Threw' }))
+    expect([rows - 1, term()]).toEqual(before)
+  })
+})
+
 it('the next command stores one run of the defaults of a schema', () => {
   const { deploy, send, values } = clusterWithAnn()
   let serial = 0
@@ -375,4 +414,76 @@ it.each([2, 1_000])('a deleted field does not stop a shorter binary codec, with 
   send(0, [1, 2])
   deploy(padded(1, {}))
   expect([send(0, [3]), warnings]).toMatchObject([[{ _tag: 'Applied' }], expect.arrayContaining([expect.stringContaining('fewer bytes')])])
+})
+
+it('a deep copy of a row takes along the fields that it carries', () => {
+  const cloneDeep = (value: object): object =>
+    Object.assign(
+      Object.create(Object.getPrototypeOf(value) as object) as object,
+      ...Reflect.ownKeys(value)
+        .map((key) => [key, Reflect.get(value, key) as unknown] as const)
+        .map(([key, part]) => ({ [key]: typeof part === 'object' ? cloneDeep(part!) : part })),
+    ) as object
+  const { deploy, send, stored } = clusterWithAnn()
+  const codec = t.type({ users: t.record(t.string, t.strict({ plan: t.string })) })
+  deploy({
+    stateMachine: scanMachine(
+      ({ users }) => void (users['eve'] = cloneDeep(users['ann']!) as never),
+      { users: {} } as t.TypeOf<typeof codec>,
+      { codec },
+    ),
+  })
+  send(0, [{}])
+  expect(stored()).toEqual({ users: { ann, eve: ann } })
+})
+
+describe('a codec that sorts a collection', () => {
+  const sorting = (make: (items: never[]) => Iterable<unknown>, lossy = (items: unknown[]) => items) => {
+    const byJson = (a: unknown, b: unknown) => JSON.stringify(a).localeCompare(JSON.stringify(b))
+    const items = new t.Type<Iterable<unknown>, unknown>(
+      'Sorted',
+      (u): u is Iterable<unknown> => typeof u === 'object',
+      (u) => t.success(make(u as never)),
+      (all) => lossy([...all].sort(byJson)),
+    )
+    const reducer = (state: { items: Iterable<unknown> }, item: never) => void (state.items = make([...state.items, item] as never))
+    return { stateMachine: scanMachine(reducer, { items: make([]) }, { codec: t.type({ items }) }) }
+  }
+  const itemsOf = (value: unknown) => [...(value as { items: Iterable<unknown> }).items]
+
+  it.each<[string, (items: never[]) => Iterable<unknown>, unknown[]]>([
+    ['texts in a Set', (items) => new Set(items), ['b', 'a']],
+    ['objects in a Set', (items) => new Set(items), [{ n: 2 }, { n: 1 }]],
+    [
+      'entries of a Map',
+      (items) => new Map(items),
+      [
+        ['b', 1],
+        ['a', 2],
+      ],
+    ],
+  ])('takes %s in any order, and each server has its order', (_, make, items) => {
+    const { deploy, send, values } = scanCluster()
+    deploy(sorting(make))
+    send(0, items)
+    expect(values().map(itemsOf)).toEqual(Array(3).fill(items.toReversed()))
+  })
+
+  it('must still give each item back', () => {
+    const { deploy, send } = scanCluster()
+    deploy(
+      sorting(
+        (items) => new Set(items),
+        (items) => items.map((item) => (item === 'a' ? 'c' : item)),
+      ),
+    )
+    expect(send(0, ['b', 'a'])).toMatchObject([{ _tag: 'Applied' }, threw('state.items.0 is a string')])
+  })
+
+  it('fails a command without an outcome, as former releases did', () => {
+    const { deploy, writeWithoutOutcomes, values } = scanCluster({ version: 5 })
+    writeWithoutOutcomes(['b', 'a'])
+    deploy(sorting((items) => new Set(items)))
+    expect(itemsOf(values()[0])).toEqual(['b'])
+  })
 })

@@ -3,6 +3,7 @@ import { runCodecOracle } from './codecOracle.js'
 import { runExcerptOracle } from './excerptOracle.js'
 import { runKeyOutage } from './keyOutage.js'
 import { runReducerOracle } from './reducerOracle.js'
+import { runSchemaDeployments } from './schemaDeployments.js'
 
 const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1)
 
@@ -16,6 +17,10 @@ it.each(upTo(60))('a codec that sees only the changed rows gives the same outcom
 
 it.each(upTo(20))('a short outage of a key erases no field, and writes go on (seed %d)', (seed) => {
   expect(runKeyOutage(seed)).toEqual([])
+})
+
+it.each(upTo(16))('no reducer and no reader lacks a default, whatever schemas are deployed and rolled back (seed %d)', (seed) => {
+  expect(runSchemaDeployments(seed)).toEqual([])
 })
 
 it.each(upTo(3))('each server has the values, results and identities of scan with immer (seed %d)', (seed) => {

@@ -81,7 +81,10 @@ export const callsOf = <C, R>(
       const signal = scan ? signalIn(how, keyedNames) : signalIn<WaitOptions, 'signal'>(how, onlySignal, withoutKeys)
       const key = scan && idempotencyKeyIn(how)
       const bytes = proposedBytes(codec, command)
-      if (scan === undefined || key === undefined) return call(signal, proposalKind, () => work.track(propose(escapeMark(bytes))))
+      if (scan === undefined || key === undefined) {
+        const proposed = scan?.commandOf(command, bytes) ?? escapeMark(bytes)
+        return call(signal, proposalKind, () => work.track(propose(proposed)))
+      }
       const keyed = { key, fingerprint: how?.fingerprint, value: command, bytes, signal }
       return call(signal, proposalKind, () => work.track(scan.proposeOnce(keyed, propose)))
     },

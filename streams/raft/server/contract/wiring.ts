@@ -151,6 +151,8 @@ export interface ScanWiring extends ScanChanges {
   readonly maxApplyMsPerTurn: number
   /** True if the state includes this index, and can be read. */
   readonly hasApplied: (index: number) => boolean
+  /** The bytes to propose for a command without an idempotency key, from its value and its encoding. */
+  readonly commandOf: (value: unknown, bytes: Uint8Array) => Uint8Array
   /** Proposes a command with an idempotency key until it has an outcome. Each attempt goes through `propose`. */
   readonly proposeOnce: (command: KeyedCommand, propose: (bytes: Uint8Array) => Proposal) => Proposal
   /** The further members of the server that read its log. */

@@ -13,6 +13,7 @@ import { seeded } from '../../../../streams/testing/random.js'
 import { codecChecks, runCodecOracle } from '../../../raft/scan/codecOracle.js'
 import { excerptChecks, runExcerptOracle } from '../../../raft/scan/excerptOracle.js'
 import { keyOutageChecks, runKeyOutage } from '../../../raft/scan/keyOutage.js'
+import { runSchemaDeployments, schemaDeploymentChecks } from '../../../raft/scan/schemaDeployments.js'
 import { checks, runModel } from '../../../raft/scan/model.js'
 import { reducerChecks, runReducerOracle } from '../../../raft/scan/reducerOracle.js'
 import { findings, type Scenario, spread } from './scenario.js'
@@ -20,6 +21,8 @@ import { findings, type Scenario, spread } from './scenario.js'
 export const deployedScan: Scenario = { name: 'deployed scan', checks, run: (seed) => runModel(seed) }
 export const scanCodecs: Scenario = { name: 'scan codecs', checks: codecChecks, run: (seed) => runCodecOracle(seed) }
 export const scanExcerpts: Scenario = { name: 'scan excerpts', checks: excerptChecks, run: runExcerptOracle }
+export const scanSchemas: Scenario = { name: 'scan schemas', checks: schemaDeploymentChecks, run: runSchemaDeployments }
+
 export const scanKeys: Scenario = { name: 'scan keys', checks: keyOutageChecks, run: (seed) => runKeyOutage(seed) }
 export const scanReducers: Scenario = { name: 'scan reducers', checks: reducerChecks, run: (seed) => runReducerOracle(seed) }
 
