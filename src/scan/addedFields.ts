@@ -1,8 +1,8 @@
 import { isObject } from '../options/kind.js'
-import { mapFields, mapItems, missingIn, without } from '../store/values/pairs.js'
-import { isObjectLiteral, partAt } from '../store/values/records.js'
+import { mapFields, mapItems, missingIn, without } from '../pairs.js'
+import { isObjectLiteral, partAt } from '../records.js'
 
-/** The defaults in a command, each by its depth and its name, such as `2 quantity`. So those of a list are named once. */
+/** The defaults in a command, each by its depth and its name, such as `2 quantity`. A list's are named once. */
 export type AddedFields = ReadonlyArray<string>
 
 const nameOf = (depth: number, key: string): string => `${depth} ${key}`
@@ -11,8 +11,8 @@ const nameOf = (depth: number, key: string): string => `${depth} ${key}`
 const maxAddedFields = 64
 
 /**
- * The fields of a schema's output that the proposed value lacks. One that the caller has sent in any row does not count.
- * Neither do those of an object that has lost a field, because the schema may have renamed it.
+ * The fields of a schema's output that the proposed value lacks. One that the caller has sent in any row does not
+ * count. Neither do those of an object that has lost a field, because the schema may have renamed it.
  */
 export const findAddedFields = (proposed: unknown, output: unknown): AddedFields => {
   const added = new Set<string>()

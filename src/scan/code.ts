@@ -106,8 +106,8 @@ export interface Code<S = unknown> {
   /** The fields that the commands' schema has added to a proposed value, in its encoded command. */
   readonly findAdded: (proposed: unknown, command: Uint8Array) => AddedFields
   /**
-   * A forwarded command for the reducer, with the defaults of this codec. Throws if it has a mark, and this codec refuses
-   * it or drops a field that its caller has sent.
+   * A forwarded command for the reducer, with the defaults of this codec. Throws if it has a mark, and this codec
+   * refuses it or drops a field that its caller has sent.
    */
   readonly admitCommand: (command: Uint8Array, mark: Mark | null) => Uint8Array
   /** Throws if the command fails. */

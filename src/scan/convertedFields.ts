@@ -1,7 +1,7 @@
 import type { State } from '../store/values/state.js'
 import { unlessThrown } from '../thrown.js'
-import { partAt } from '../store/values/records.js'
-import { mapPairs, missingIn, without } from '../store/values/pairs.js'
+import { partAt } from '../records.js'
+import { mapPairs, missingIn, without } from '../pairs.js'
 
 /** Each name costs a run of the codec. Further ones count as unknown, which loses nothing. */
 const maxTriedNames = 16

@@ -1,8 +1,8 @@
 import { changedItems, changedKeys, type ItemChanges, keysOf } from '../store/values/changedParts.js'
 import type { State } from '../store/values/state.js'
-import { isObjectLiteral, partAt } from '../store/values/records.js'
+import { isObjectLiteral, partAt } from '../records.js'
 import type { Layout } from './layout.js'
-import { mapFields } from '../store/values/pairs.js'
+import { mapFields } from '../pairs.js'
 
 /*
  * A codec sees only an excerpt of the state, which lacks the rows that a command has left alone. Its output is then

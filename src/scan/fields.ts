@@ -1,7 +1,7 @@
 import { freeze } from 'immer'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
-import { fieldsOf, isPlainRecord, lacks } from '../store/values/records.js'
+import { fieldsOf, isPlainRecord, lacks } from '../records.js'
 import { isRecord } from '../store/values/state.js'
 
 /*

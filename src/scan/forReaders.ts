@@ -1,7 +1,7 @@
 import { isStandardSchema, type StandardSchema, validated } from '../options/standardSchema.js'
-import { mapFields, mapItems, mapPairs, missingIn, withFilledFields, without } from '../store/values/pairs.js'
+import { mapFields, mapItems, mapPairs, missingIn, withFilledFields, without } from '../pairs.js'
 import { isBytes } from '../store/values/plain.js'
-import { isObjectLiteral, partAt } from '../store/values/records.js'
+import { isObjectLiteral, partAt } from '../records.js'
 import type { State } from '../store/values/state.js'
 import type { Code } from './code.js'
 import { jsonIn } from './fields.js'
@@ -9,8 +9,8 @@ import { freezeState } from './freezing.js'
 import { definitionOf } from './layout.js'
 
 /*
- * Other code may have stored the state. Readers get it in the shape of this server's schema: without the fields that the
- * schema strips, and with its defaults. A default counts only if two runs agree on it. Otherwise each server would
+ * Other code may have stored the state. Readers get it in the shape of this server's schema: without the fields that
+ * the schema strips, and with its defaults. A default counts only if two runs agree on it. Otherwise each server would
  * invent an id of its own, until a leader with this schema stores one.
  */
 
@@ -39,9 +39,9 @@ export const readerOf = <S>(schema: unknown, compare: Code['compare']): Code<S>[
 type Agreed = (stored: unknown, first: unknown, runAgain: () => unknown) => unknown
 
 /**
- * A Standard Schema runs only in `encode`, so that a server answers reads even if it refuses a value of a later release.
- * The objects and collections of zod say which fields they know. Any other schema shows that only by its output, so a
- * part that it refuses stays as it is.
+ * A Standard Schema runs only in `encode`, so that a server answers reads even if it refuses a value of a later
+ * release. The objects and collections of zod say which fields they know. Any other schema shows that only by its
+ * output, so a part that it refuses stays as it is.
  */
 const shaperWith = (agreed: Agreed): ((schema: unknown, value: unknown) => unknown) => {
   const defaults = new WeakMap<object, State>()

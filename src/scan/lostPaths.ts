@@ -1,4 +1,4 @@
-import { fieldsOf, isPlainRecord, lacks, partAt } from '../store/values/records.js'
+import { fieldsOf, isPlainRecord, lacks, partAt } from '../records.js'
 
 const maxPaths = 8
 

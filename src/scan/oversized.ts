@@ -1,4 +1,4 @@
-import { isPlainRecord, partAt } from '../store/values/records.js'
+import { isPlainRecord, partAt } from '../records.js'
 
 /** A shorter change is not worth a warning. */
 const minBytes = 16_384

@@ -4,7 +4,7 @@ import { isSameTemporal } from '../options/temporal.js'
 import { changedItems, changedKeys, manyParts } from '../store/values/changedParts.js'
 import { gapsBetween } from '../store/values/gaps.js'
 import type { State } from '../store/values/state.js'
-import { isObjectLiteral, partAt } from '../store/values/records.js'
+import { isObjectLiteral, partAt } from '../records.js'
 
 /*
  * A decoded state consists of new objects. Its unchanged parts get their former identity back, because

@@ -1,4 +1,4 @@
-import { isObjectLiteral } from '../store/values/records.js'
+import { isObjectLiteral } from '../records.js'
 
 const maxDepth = 256
 /** About the length of a number with its comma. */

@@ -6,7 +6,7 @@ import { minJsonLength } from '../store/values/plain.js'
 import type { State } from '../store/values/state.js'
 import type { Forms } from './code.js'
 import { withoutRows } from './excerpt.js'
-import { isObjectLiteral, partAt } from '../store/values/records.js'
+import { isObjectLiteral, partAt } from '../records.js'
 import type { Layout } from './layout.js'
 
 /* Work on a whole state, in slices. A state is frozen, so the server can go on between two of them. */

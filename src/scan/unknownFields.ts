@@ -1,8 +1,8 @@
 import { classOf } from '../options/kind.js'
 import type { State } from '../store/values/state.js'
-import { fieldsOf, isPlainRecord, lacks, partAt } from '../store/values/records.js'
+import { fieldsOf, isPlainRecord, lacks, partAt } from '../records.js'
 import type { Layout } from './layout.js'
-import { type Change, mapPairs, without } from '../store/values/pairs.js'
+import { type Change, mapPairs, without } from '../pairs.js'
 
 /*
  * A schema checks the fields that it knows, and removes none. In the leader's state, an object carries each stored
@@ -21,8 +21,8 @@ interface Field {
 }
 
 /**
- * A function stands for each field. A deep copy, such as that of lodash, takes a function along as it is. immer makes no
- * draft of it, and a log line shows no contents.
+ * A function stands for each field. A deep copy, such as that of lodash, takes a function along as it is. immer makes
+ * no draft of it, and a log line shows no contents.
  */
 const fieldsOfCarriers = new WeakMap<object, Field>()
 

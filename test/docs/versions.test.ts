@@ -12,10 +12,10 @@ const page = readFileSync('docs/versions.md', 'utf8')
 const blockWith = (text: string): string => [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)].find(([, code]) => code!.includes(text))![1]!
 
 /** The value of `result` after some code of the page, which gets `names` in place of its imports. */
-const evaluate = <A>(code: string, result: string, names: object): A => {
+const evaluate = (code: string, result: string, names: Record<string, unknown>): unknown => {
   const body = ts.transpile(code.replace(/^import .*$/gm, ''), { target: ts.ScriptTarget.ESNext })
   // oxlint-disable-next-line typescript/no-implied-eval -- the page is the program under test
-  return (new Function(...Object.keys(names), `${body}\nreturn ${result}`) as (...values: unknown[]) => A)(...Object.values(names))
+  return (new Function(...Object.keys(names), `${body}\nreturn ${result}`) as (...values: unknown[]) => unknown)(...Object.values(names))
 }
 
 const oldTill = slice({
@@ -26,10 +26,10 @@ const oldTill = slice({
 const till = slice({
   name: 'till',
   initial: { cents: 0 },
-  reducers: (reducer) => evaluate(`const all = {${blockWith('paid: reducer')}}`, 'all', { reducer, z }),
+  reducers: (reducer) => evaluate(`const all = {${blockWith('paid: reducer')}}`, 'all', { reducer, z }) as Record<string, never>,
 })
 const newCode = {
-  ...evaluate<object>(blockWith('const toCents'), 'app', { slice, migration }),
+  ...(evaluate(blockWith('const toCents'), 'app', { slice, migration }) as object),
   slices: { till },
   commandMigrations: evaluate(blockWith('const commandMigrations'), 'commandMigrations', {}),
   activation: 'manual',
@@ -39,7 +39,7 @@ it('each payment of 4.35 euros counts as 435 cents, at each moment of the deploy
   const { startAll, start, crash, store, leader, run } = storeCluster({ till: oldTill }, { onTrouble: () => undefined })
   const calls: { values: ReadonlyArray<unknown> }[] = []
   const payAtNew = (id: string) =>
-    calls.push(record(evaluate<(cents: number) => never>(blockWith('const pay'), 'pay', { store: store(id), till })(435)))
+    calls.push(record((evaluate(blockWith('const pay'), 'pay', { store: store(id), till }) as (cents: number) => never)(435)))
   const payAtOld = (id: string, options = {}) => calls.push(record(store(id).dispatch(oldTill.paid(4.35), options)))
   const deploy = (id: string) => {
     crash(id)

@@ -1,7 +1,7 @@
 import { validated } from '../../options/standardSchema.js'
 import { type LoggedCommand, normalizeCommand } from '../format/command.js'
 import { mutableCopy } from '../values/mutableCopy.js'
-import { withFilledFields } from '../values/pairs.js'
+import { withFilledFields } from '../../pairs.js'
 import { findFlaw } from '../values/plain.js'
 import { frozenCopy, type RootReducer } from './rootReducer.js'
 

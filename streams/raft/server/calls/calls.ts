@@ -81,10 +81,8 @@ export const callsOf = <C, R>(
       const signal = scan ? signalIn(how, keyedNames) : signalIn<WaitOptions, 'signal'>(how, onlySignal, withoutKeys)
       const key = scan && idempotencyKeyIn(how)
       const bytes = proposedBytes(codec, command)
-      if (scan === undefined || key === undefined) {
-        const proposed = scan?.commandOf(command, bytes) ?? escapeMark(bytes)
-        return call(signal, proposalKind, () => work.track(propose(proposed)))
-      }
+      if (scan === undefined || key === undefined)
+        return call(signal, proposalKind, () => work.track(propose(scan?.commandOf(command, bytes) ?? escapeMark(bytes))))
       const keyed = { key, fingerprint: how?.fingerprint, value: command, bytes, signal }
       return call(signal, proposalKind, () => work.track(scan.proposeOnce(keyed, propose)))
     },

@@ -1,9 +1,8 @@
-import { isObjectLiteral, lacks, partAt } from './records.js'
-import type { State } from './state.js'
+import { isObjectLiteral, lacks, partAt, type PlainRecord } from './records.js'
 
 /* A state, its stored JSON and what a codec makes of them mostly have one form, so their objects can be paired. */
 
-export type Change = (own: State, other: State, depth: number) => State
+export type Change = (own: PlainRecord, other: PlainRecord, depth: number) => PlainRecord
 
 /**
  * Changes each object of `value` that has an object of `other` at its place. All other parts keep their identity.
@@ -31,16 +30,16 @@ export const mapItems = (list: ReadonlyArray<unknown>, project: (item: unknown, 
 }
 
 /** The record itself if no field changes. A copy keeps its symbols. */
-export const mapFields = (record: State, project: (part: unknown, key: string) => unknown): State => {
+export const mapFields = (record: PlainRecord, project: (part: unknown, key: string) => unknown): PlainRecord => {
   const fields = Object.keys(record).map((key) => [key, project(record[key], key)] as const)
   return fields.every(([key, part]) => Object.is(part, record[key])) ? record : { ...record, ...Object.fromEntries(fields) }
 }
 
 /** The keys of `whole` that `part` lacks. */
-export const missingIn = (part: unknown, whole: State): ReadonlyArray<string> => Object.keys(whole).filter((key) => lacks(part, key))
+export const missingIn = (part: unknown, whole: PlainRecord): ReadonlyArray<string> => Object.keys(whole).filter((key) => lacks(part, key))
 
 /** The record itself if there is no key to leave out. */
-export const without = (record: State, keys: ReadonlyArray<PropertyKey>): State => {
+export const without = (record: PlainRecord, keys: ReadonlyArray<PropertyKey>): PlainRecord => {
   if (keys.length === 0) return record
   const copy = { ...record }
   for (const key of keys) Reflect.deleteProperty(copy, key)
@@ -48,8 +47,8 @@ export const without = (record: State, keys: ReadonlyArray<PropertyKey>): State 
 }
 
 /**
- * `value` with the fields that only a schema's `output` for it has. No value is replaced or removed, because `value` may
- * be an output itself: a second transform would turn 5 euros into 50,000 cents.
+ * `value` with the fields that only a schema's `output` for it has. No value is replaced or removed, because `value`
+ * may be an output itself: a second transform would turn 5 euros into 50,000 cents.
  */
 export const withFilledFields = (value: unknown, output: unknown): unknown =>
   mapPairs(value, output, (own, whole) => {

@@ -1,12 +1,14 @@
 import { isDraftable } from 'immer'
-import { isRecord, type State } from './state.js'
+import { classOf } from './options/kind.js'
 
 /* Questions about the fields of any value. They never throw. */
 
-export const isPlainRecord = (value: unknown): value is State => isRecord(value) && isDraftable(value)
+export type PlainRecord = Readonly<Record<string, unknown>>
+
+export const isPlainRecord = (value: unknown): value is PlainRecord => classOf(value) === 'Object' && isDraftable(value)
 
 /** True for what `{}` makes, in any realm. It asks the prototype, because a user's key may be `constructor`. */
-export const isObjectLiteral = (value: unknown): value is State =>
+export const isObjectLiteral = (value: unknown): value is PlainRecord =>
   isPlainRecord(value) && (Object.getPrototypeOf(value) as object | null)?.constructor?.name === 'Object'
 
 /** An own field or item. Undefined if the value has none with this key. */
