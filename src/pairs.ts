@@ -46,12 +46,15 @@ export const without = (record: PlainRecord, keys: ReadonlyArray<PropertyKey>): 
   return copy
 }
 
-/**
- * `value` with the fields that only a schema's `output` for it has. No value is replaced or removed, because `value`
- * may be an output itself: a second transform would turn 5 euros into 50,000 cents.
- */
-export const withFilledFields = (value: unknown, output: unknown): unknown =>
-  mapPairs(value, output, (own, whole) => {
-    const filled = missingIn(own, whole).filter((key) => whole[key] !== undefined)
-    return filled.length === 0 ? own : { ...own, ...Object.fromEntries(filled.map((key) => [key, whole[key]])) }
+/** `value` with the fields that only `other` has. `fill` gives the value of each, or undefined to leave it out. */
+export const withFilledFields = (value: unknown, other: unknown, fill: Fill = (part) => part): unknown =>
+  mapPairs(value, other, (own, whole, depth) => {
+    const filled = missingIn(own, whole).flatMap((key) => {
+      const part = whole[key] === undefined ? undefined : fill(whole[key], `${depth} ${key}`)
+      return part === undefined ? [] : [[key, part] as const]
+    })
+    return filled.length === 0 ? own : { ...own, ...Object.fromEntries(filled) }
   })
+
+/** `name` is the depth and the key of the field, so it is the same in all rows. */
+type Fill = (part: unknown, name: string) => unknown

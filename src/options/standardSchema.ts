@@ -37,6 +37,12 @@ export const validated = <Output>(schema: StandardSchema<unknown, Output>, value
   }
 }
 
+/** The output of a schema, or undefined if it refuses the value. */
+export const outputIfValid = (schema: StandardSchema, value: unknown): unknown => {
+  const output = validated(schema, value, 'value')
+  return output._tag === 'Right' ? output.right : undefined
+}
+
 const maxIssues = 5
 
 const sentenceOf = (issues: ReadonlyArray<Issue>, name: string): string => {

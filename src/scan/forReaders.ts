@@ -1,4 +1,4 @@
-import { isStandardSchema, type StandardSchema, validated } from '../options/standardSchema.js'
+import { isStandardSchema, outputIfValid, type StandardSchema } from '../options/standardSchema.js'
 import { mapFields, mapItems, mapPairs, missingIn, withFilledFields, without } from '../pairs.js'
 import { isBytes } from '../store/values/plain.js'
 import { isObjectLiteral, partAt } from '../records.js'
@@ -48,7 +48,7 @@ const shaperWith = (agreed: Agreed): ((schema: unknown, value: unknown) => unkno
 
   /** The constant defaults of an object of zod. */
   const defaultsOf = (fields: Readonly<Record<string, StandardSchema>>): State => {
-    const run = (): State => Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, outputFor(field, undefined)]))
+    const run = (): State => Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, outputIfValid(field, undefined)]))
     if (!defaults.has(fields)) defaults.set(fields, freezeState(agreed({}, run(), run) as State))
     return defaults.get(fields)!
   }
@@ -66,18 +66,12 @@ const shaperWith = (agreed: Agreed): ((schema: unknown, value: unknown) => unkno
       if (missingIn(shaped, fields as State).length === 0) return shaped
       return withFilledFields(shaped, without(defaultsOf(fields as Record<string, StandardSchema>), Object.keys(shaped)))
     }
-    const output = outputFor(schema, value)
+    const output = outputIfValid(schema, value)
     const known = mapPairs(value, output, (own, other) => without(own, missingIn(other, own)))
     return withFilledFields(
       known,
-      agreed(value, output, () => outputFor(schema, value)),
+      agreed(value, output, () => outputIfValid(schema, value)),
     )
   }
   return shape
-}
-
-/** Undefined if the schema refuses the value. */
-const outputFor = (schema: StandardSchema, value: unknown): unknown => {
-  const output = validated(schema, value, 'state')
-  return output._tag === 'Right' ? output.right : undefined
 }

@@ -1,5 +1,5 @@
-import type { either } from 'fp-ts'
-import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
+import { withSchemaDefaults } from '../../../src/options/schemaDefaults.js'
+import { isStandardSchema, outputIfValid, type StandardSchema } from '../../../src/options/standardSchema.js'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { type AddedFields, findAddedFields, withoutAdded } from '../../../src/scan/addedFields.js'
 import type { Code } from '../../../src/scan/code.js'
@@ -7,7 +7,7 @@ import { withoutConverted } from '../../../src/scan/convertedFields.js'
 import { jsonIn } from '../../../src/scan/fields.js'
 import { lostPaths } from '../../../src/scan/lostPaths.js'
 import { bytesOf } from '../../../src/scan/replica.js'
-import { withFilledFields } from '../../../src/pairs.js'
+import { mapPairs, missingIn, without } from '../../../src/pairs.js'
 import { unlessThrown } from '../../../src/thrown.js'
 import { type Codec, schemaOf } from '../wire/codec.js'
 import { outputOf } from '../wire/checkedJson.js'
@@ -21,14 +21,11 @@ export const commandCheckOf = <C>(codec: Codec<C>): CommandCheck => {
   if (schema === null) return { isUnchangedCommand: () => true, findAdded: () => [], admitCommand: (command) => command }
   if (isStandardSchema(schema))
     return {
-      isUnchangedCommand: (command) => {
-        const output = validated(schema, jsonIn(command), 'value')
-        return output._tag === 'Right' && isJsonOf(output.right, command)
-      },
-      findAdded: (proposed, command) => (mayHaveFields(command) ? findAddedFields(proposed, jsonIn(command)) : []),
+      isUnchangedCommand: (command) => isJsonOf(outputIfValid(schema, jsonIn(command)), command),
+      findAdded: (proposed, command) => (mayHaveFields(command) ? findDefaults(schema, proposed, command) : []),
       admitCommand: (command, mark) => {
         const sent = jsonIn(command)
-        const admitted = mark === null ? withDefaults(sent, validated(schema, sent, 'value')) : admit(schema, sent, mark.added)
+        const admitted = mark === null ? withSchemaDefaults(schema, sent, outputIfValid(schema, sent)) : admit(schema, sent, mark.added)
         return admitted === sent ? command : encodeUtf8(jsonOf(admitted, 'All'))
       },
     }
@@ -43,22 +40,31 @@ export const commandCheckOf = <C>(codec: Codec<C>): CommandCheck => {
   }
 }
 
-const withDefaults = (sent: unknown, output: either.Either<string, unknown>): unknown =>
-  output._tag === 'Right' ? withFilledFields(sent, output.right) : sent
+/** If the schema has dropped fields, it may have made the new ones of them. A run without the dropped ones tells. */
+const findDefaults = (schema: StandardSchema, proposed: unknown, command: Uint8Array): AddedFields => {
+  const output = jsonIn(command)
+  const added = findAddedFields(proposed, output)
+  if (added.length === 0) return added
+  const kept = mapPairs(proposed, output, (own, other) =>
+    without(
+      own,
+      missingIn(other, own).filter((key) => own[key] !== undefined),
+    ),
+  )
+  return kept === proposed || isJsonOf(outputIfValid(schema, kept), command) ? added : []
+}
 
 /** A marked command without the added fields that this schema does not know, and with the defaults of this schema. */
 const admit = (schema: StandardSchema, sent: unknown, added: AddedFields): unknown => {
   const known = added.length === 0 ? sent : withoutAdded(sent, added, knownPartOf(schema, sent, added))
   const output = outputOf(schema, known)
   refuseLoss(lostPaths(known, output))
-  return withFilledFields(known, output)
+  return withSchemaDefaults(schema, known, output)
 }
 
 /** A strict schema refuses a field that it does not know, so it gets a second try without the added ones. */
-const knownPartOf = (schema: StandardSchema, sent: unknown, added: AddedFields): unknown => {
-  const output = validated(schema, sent, 'value')
-  return output._tag === 'Right' ? output.right : outputOf(schema, withoutAdded(sent, added))
-}
+const knownPartOf = (schema: StandardSchema, sent: unknown, added: AddedFields): unknown =>
+  outputIfValid(schema, sent) ?? outputOf(schema, withoutAdded(sent, added))
 
 const isJsonOf = (value: unknown, command: Uint8Array): boolean => unlessThrown(() => JSON.stringify(value)) === decodeUtf8(command)
 

@@ -128,7 +128,7 @@ export class LeaderReducer {
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
       // The fault may be the leader's own. Then the command waits for a new check, and perhaps for another leader.
-      if (decided.verdict.threw !== undefined && this.tip.hasLostFit(fit)) return entries.length > 0 ? entries : 'Busy'
+      if (decided.verdict.threw?.isOfCodec === true && this.tip.hasLostFit(fit)) return entries.length > 0 ? entries : 'Busy'
       tip = this.after(tip, decided)
       // No reader gets a state that carries fields. The leader then applies its entry as a follower does.
       if (fit._tag !== 'Fits' || !fit.checked.carries)

@@ -39,7 +39,7 @@ export class LeaderTip {
   /** The check of the state in `#followed`. */
   #check = due
   #checkedAt = 0
-  #probedAt = -Infinity
+  #doubtedAt = -Infinity
   /** True from a failed probe until the next `find`, because `moveTo` may come between them. */
   #isDoubted = false
 
@@ -72,13 +72,14 @@ export class LeaderTip {
 
   /**
    * True if the codec now throws for a state that has fitted, as after the loss of a key. The next `find` then checks
-   * that state again. It tries only a few rows, and seldom, because bad input makes commands fail too.
+   * that state again. It tries only a few rows, because bad input makes the codec throw too.
    */
   hasLostFit(fit: CodecFit): boolean {
     const { encode, decode, layout, isJson } = this.scan.code
-    if (fit._tag !== 'Fits' || isJson || !this.#isLongAgo(this.#probedAt)) return false
-    this.#probedAt = this.options.scheduler.now()
-    return (this.#isDoubted = unlessThrown(() => [decode(encode(withLastRows(layout, fit.checked.state)))]) === undefined)
+    if (fit._tag !== 'Fits' || isJson || !this.#isLongAgo(this.#doubtedAt)) return false
+    if (unlessThrown(() => [decode(encode(withLastRows(layout, fit.checked.state)))]) !== undefined) return false
+    this.#doubtedAt = this.options.scheduler.now()
+    return (this.#isDoubted = true)
   }
 
   #isLongAgo(time: number): boolean {

@@ -2,6 +2,7 @@ import type { Checked, ReduceOptions } from '../../../src/scan/code.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import { bytesOf } from '../../../src/scan/replica.js'
 import { copyMutableParts } from './mutableParts.js'
+import { unlessRefused } from './roundTrip.js'
 import { type ReducerRun, runReducer } from './runReducer.js'
 import type { Storing } from './storing.js'
 import { writeChange } from './writeChange.js'
@@ -34,7 +35,7 @@ export const nextState = <S, C>(
 const runSafely = <S, C>(definition: Definition<S, C>, previous: S, command: C, options: ReduceOptions<S>): ReducerRun<S, C> => {
   const { encode, decode } = definition.storing
   const { checked, decodeAgain = () => command } = options
-  const copy = (): S => decode(checked === undefined ? encode(previous) : bytesOf(checked.stored))
+  const copy = (): S => (checked === undefined ? decode(encode(previous)) : unlessRefused(() => decode(bytesOf(checked.stored))))
   const runOnCopies = (given: C): ReducerRun<S, C> => runReducer(definition, copyMutableParts(previous, copy), given, options)
   const dates = checked?.dates
   if (dates?.seesAll !== true) return runOnCopies(command)

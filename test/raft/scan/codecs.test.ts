@@ -358,7 +358,8 @@ describe('a leader whose `encode` begins to throw for its own state', () => {
     if (key.isLost) throw new Error('The key is not available.')
     return value
   }
-  const whole = release({ ...json(), encode: (state: unknown) => json().encode(encrypting(state)) })
+  const checking = json(t.type({ users: t.record(t.string, t.type({ plan: t.string })) }))
+  const whole = release({ ...checking, encode: (state: never) => checking.encode(encrypting(state)) })
   const inRows = withIoTs(t.strict({ plan: new t.Type('Secret', t.string.is, t.string.validate, encrypting) }))
 
   it.each([
@@ -372,7 +373,7 @@ describe('a leader whose `encode` begins to throw for its own state', () => {
     run(3_000)
     for (const server of servers) server.transferLeadership('n1')
     run(1_000)
-    send(0, [{ eve: bob }])
+    send(0, [{ eve: bob }, { bad: { plan: 5 } }])
     key.isLost = true
     expect(send(0, [{ bob }], 5_000)).not.toMatchObject([{ _tag: 'Threw' }])
     expect(conditions.all).toMatchObject([{ _tag: 'Unwritable', message: expect.stringContaining('The key is not available') }])
@@ -387,7 +388,7 @@ describe('a leader whose `encode` begins to throw for its own state', () => {
     deploy(withZod(z.looseObject({ plan: z.string().refine(() => ++rows) })))
     const before = [(rows = 0), term()]
     expect(send(0, Array(10).fill({ eve: {} }), 5_000)).toMatchObject(Array(10).fill({ _tag: 'Threw' }))
-    expect([rows - 1, term()]).toEqual(before)
+    expect([rows - 10, term()]).toEqual(before)
   })
 })
 

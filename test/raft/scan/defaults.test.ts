@@ -53,6 +53,61 @@ describe('the leader of a scan', () => {
     expect(reducedBy(z.object({ count, currency }), z.object({ count }), [{ count: '5' }])).toEqual([{ count: 5 }])
   })
 
+  it.each<[string, z.ZodType, unknown]>([
+    [
+      'renames keys',
+      z.record(
+        z.string().transform((key) => `user:${key}`),
+        z.number(),
+      ),
+      { ann: 5 },
+    ],
+    ['moves rows', z.array(z.object({ isAdmin: z.boolean().optional() })).transform((rows) => rows.toReversed()), [{ isAdmin: true }, {}]],
+    [
+      'replaces a field',
+      z.object({ euros: z.number().optional() }).transform(({ euros }) => (euros ? { cents: 100 * euros } : { isFree: true })),
+      { euros: 5 },
+    ],
+    [
+      'derives a field',
+      z.object({ cents }).transform((order) => ({ ...order, ...(order.cents > 1_000 && { discount: 10 }) })),
+      { cents: 5 },
+    ],
+    [
+      'is strict, and derives a field',
+      z.strictObject({ cents }).transform((order) => ({ ...order, ...(order.cents > 1_000 && { discount: 10 }) })),
+      { cents: 5 },
+    ],
+  ])('takes no field for a default that a second transform makes, if its schema %s', (_, schema, command) => {
+    expect(reducedBy(schema, schema, [command])).toEqual([schema.parse(command)])
+  })
+
+  it('adds a default that is transformed, or of any type', () => {
+    const schema = z.object({
+      fee: z
+        .number()
+        .default(1)
+        .transform((euros) => 100 * euros),
+      note: z.unknown().default(null),
+    })
+    expect(reducedBy(schema, z.object({}), [{}])).toEqual([{ fee: 100, note: null }])
+  })
+
+  it('ignores a new default inside a default, and one beside a field that the follower strips', () => {
+    const orderWith = (more = {}) => z.object({ options: z.object({ isGift: z.boolean().default(false), ...more }).prefault({}) })
+    expect(reducedBy(orderWith(), orderWith({ currency }), [{}, { csrf: 'x' }])).toEqual(Array(2).fill({ options: { isGift: false } }))
+  })
+
+  it('refuses a field that the follower has made of one that the caller has sent', () => {
+    const lifting = z.preprocess(
+      (order: { item: { to?: string } }) => ({ to: order.item.to, ...order }),
+      z.object({ item: z.object({}), to: z.string() }),
+    )
+    expect(reducedBy(z.object({ item: z.object({}) }), lifting, [{ item: { to: 'ann' } }])).toEqual([
+      expect.stringContaining('command: to.'),
+    ])
+  })
+
   it("keeps the follower's run of a default that both know", () => {
     const withId = (id: string, more = {}) => z.strictObject({ id: z.string().default(id), ...more })
     expect(reducedBy(withId('leader'), withId('follower', { currency }), [{}])).toEqual([{ id: 'follower' }])
@@ -69,9 +124,9 @@ describe('the leader of a scan', () => {
 
 describe('a mark', () => {
   it.each([
-    [{ a: 1 }, { a: 1, b: 2 }, ['0 b']],
-    [{ rows: [{}, { b: undefined }] }, { rows: [{ b: 1 }, { b: 1 }] }, ['2 b']],
-    [{ qty: 3 }, { quantity: 3 }, []],
+    [{ a: 1 }, { a: 1, b: { c: 2 } }, ['.b', '.b.c']],
+    [{ rows: [{}, { b: undefined }] }, { rows: [{ b: 1 }, { b: 1 }] }, ['.rows.*.b']],
+    [{ a: { note: 1 }, b: {} }, { a: { note: 1 }, b: { note: 1 } }, ['.b.note']],
     [{ text: '{"b":1}' }, { text: { b: 1 } }, []],
     [{ rows: [{ b: 1 }, {}] }, { rows: [{ b: 1 }] }, []],
   ])('of %j, which has become %j, names %j', (proposed, output, added) => {
@@ -79,8 +134,8 @@ describe('a mark', () => {
   })
 
   it('keeps those names for a second leader', () => {
-    const commands = [asResent(withAdded(Uint8Array.of(1), ['0 a'], 99)), withAdded(Uint8Array.of(2), ['0 b'], 99)]
-    expect([0, 1].map(marksAmong(withMarks({ commands }, () => true).commands))).toEqual([{ added: ['0 a'] }, { added: ['0 b'] }])
+    const commands = [asResent(withAdded(Uint8Array.of(1), ['.a'], 99)), withAdded(Uint8Array.of(2), ['.b'], 99)]
+    expect([0, 1].map(marksAmong(withMarks({ commands }, () => true).commands))).toEqual([{ added: ['.a'] }, { added: ['.b'] }])
   })
 
   it('makes no command too long', () => {

@@ -2,7 +2,7 @@ import { atOnce } from '../../../../src/service/timeSlices.js'
 import type { LoggedCommand } from '../../../../src/store/format/command.js'
 import { newestLogFormat } from '../../../../src/store/format/formats.js'
 import { isEarlyWrite } from '../../../../src/store/format/problems.js'
-import { withSchemaDefaults } from '../../../../src/store/reduce/defaults.js'
+import { withPayloadDefaults } from '../../../../src/store/reduce/defaults.js'
 import { refuseEarlyWrites } from '../../../../src/store/versions/earlyWrites.js'
 import { buildOwnIndexes, makeVersionSpec, runMigrations } from '../../../../src/store/versions/migration.js'
 import { parsePath, pathsOf } from '../../../../src/store/values/initialPaths.js'
@@ -39,7 +39,7 @@ export class PreviousReducerCheck {
     if (!isInForce(this.own)) return
     const { migrations = {}, version: newest = 1 } = this.app
     const asLeader = { initial: this.own.initial, reduce: refuseEarlyWrites({ rootReducer: this.own, migrations, version: newest }) }
-    const { state: written, problem } = this.reduce(asLeader, before, withSchemaDefaults(this.own, command), version, index)
+    const { state: written, problem } = this.reduce(asLeader, before, withPayloadDefaults(this.own, command), version, index)
     if (problem !== null && isEarlyWrite(problem))
       return this.run.story.fail(
         'previous reducers',
