@@ -8,6 +8,13 @@ import { outputIfValid, type StandardSchema } from './standardSchema.js'
  * also make up fields. No library says which fields are defaults, so further runs find that out.
  */
 
+/**
+ * True if a second run of the schema adds a field to its own output, as after it has turned an empty text into an
+ * absent one. No leader can tell that from a missing default, so the sender tells it to fill nothing in.
+ */
+export const fillsOwnOutput = (schema: StandardSchema, output: unknown): boolean =>
+  typeof output === 'object' && withFilledFields(output, outputIfValid(schema, output)) !== output
+
 /** Each name costs a run of the schema. Further ones are not filled in. */
 const maxNames = 64
 

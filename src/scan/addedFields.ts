@@ -7,7 +7,9 @@ export type AddedFields = ReadonlyArray<string>
 /** Further fields count as sent by the caller, so a leader that does not know them refuses the command. */
 const maxAddedFields = 256
 
-/** The fields of a schema's output that the proposed value lacks. One that the caller has sent in any row is left out. */
+/**
+ * The fields of a schema's output that the proposed value lacks. One that the caller has sent in any row is left out.
+ */
 export const findAddedFields = (proposed: unknown, output: unknown): AddedFields => {
   const added = new Set<string>()
   const sent = new Set<string>()

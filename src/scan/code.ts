@@ -1,6 +1,6 @@
 import type { AddedFields } from './addedFields.js'
 import type { Layout } from './layout.js'
-import type { Mark } from './marks.js'
+import type { Mark, SecondRun } from './marks.js'
 
 /** An error as the log keeps it. */
 export interface Failure {
@@ -101,15 +101,15 @@ export interface Code<S = unknown> {
   /** The state that `decode` makes of `stored`, as readers get it: see forReaders.ts. */
   readonly forReaders: (decode: () => S, stored: unknown) => S
   readonly decodeCommand: (command: Uint8Array) => unknown
-  /** True if the commands' codec accepts an encoded command, and leaves it as it is. */
-  readonly isUnchangedCommand: (command: Uint8Array) => boolean
+  /** What the commands' codec makes of a command that it has encoded. */
+  readonly runAgain: (command: Uint8Array) => SecondRun
   /** The fields that the commands' schema has added to a proposed value, in its encoded command. */
   readonly findAdded: (proposed: unknown, command: Uint8Array) => AddedFields
   /**
-   * A forwarded command for the reducer, with the defaults of this codec. Throws if it has a mark, and this codec
+   * A forwarded command for the reducer, with the defaults of this codec. Throws if it is checked, and this codec
    * refuses it or drops a field that its caller has sent.
    */
-  readonly admitCommand: (command: Uint8Array, mark: Mark | null) => Uint8Array
+  readonly admitCommand: (command: Uint8Array, mark: Mark) => Uint8Array
   /** Throws if the command fails. */
   readonly reduce: (state: S, command: unknown, options?: ReduceOptions<S>) => Reduced<S>
   /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */

@@ -51,10 +51,14 @@ export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<C
   } catch (thrown) {
     const why = isInstance(thrown, LostFields)
       ? `The leader's codec would drop stored fields (${thrown.message}): deploy a codec that knows or keeps them.`
-      : `The leader's codec refuses the stored state: deploy a codec that accepts it. If it lacks a field, let that field be optional. ${code.describe(thrown).text}`
+      : `The leader's codec refuses the stored state: deploy a codec that accepts it. ${withAdvice(code.describe(thrown).text)}`
     return { _tag: 'Unwritable', why }
   }
 }
+
+/** The error of a schema names its fields by paths such as `value.jobs.0.payload`. */
+const withAdvice = (error: string): string =>
+  /value\.\S+:/.test(error) ? `Allow this field as it is stored, or make it optional if it is absent. ${error}` : error
 
 /** A checked state with the parts of an equal replica, because `distinctUntilChanged()` relies on their identity. */
 export const sharingWith = <S>({ value, stored }: Replica<S>, checked: Checked<S>): Checked<S> => ({

@@ -38,8 +38,8 @@ export interface Offered {
   readonly command: Uint8Array
   /** It goes into the annotation. */
   readonly re: number | undefined
-  /** It is there if another server has proposed the command. Null: that server's codec does not accept it unchanged. */
-  readonly mark?: Mark | null | undefined
+  /** It is there if another server has proposed the command. */
+  readonly mark?: Mark | undefined
   /** It is there if the command has an idempotency key. */
   readonly keys?: KeyChange | undefined
 }

@@ -17,11 +17,21 @@ type Commands = ReadonlyArray<Uint8Array>
 interface Marks {
   /** All commands of the batch are marked, except those at these indexes. Without this field, none is. */
   readonly unmarked?: ReadonlyArray<number>
+  /** The leader adds its defaults to all commands but these. Without this field, it adds them to the marked ones. */
+  readonly unfilled?: ReadonlyArray<number>
   /** Each command has its own. */
   readonly added?: AddedFields
 }
 
+/** What the codec of a proposer's server makes of its own command. `Filled`: its schema adds a field. */
+export type SecondRun = 'Unchanged' | 'Changed' | 'Filled'
+
+/** What a leader knows of a forwarded command. */
 export interface Mark {
+  /** True if the proposer's codec accepts it unchanged. */
+  readonly isChecked: boolean
+  /** True if the leader may add its defaults. */
+  readonly mayFill: boolean
   readonly added: AddedFields
 }
 
@@ -34,16 +44,22 @@ export const withAdded = (command: Uint8Array, added: AddedFields, maxBytes: num
 const marksIn = (command: Uint8Array): Marks => (asksForOutcomes([command]) ? (JSON.parse(decodeUtf8(annotationIn(command))) as Marks) : {})
 
 /** The batch as a follower sends it. Its first command gets an annotation, so it also asks for outcomes. */
-export const withMarks = <B extends { readonly commands: Commands }>(batch: B, isUnchanged: (command: Uint8Array) => boolean): B => {
+export const withMarks = <B extends { readonly commands: Commands }>(batch: B, runAgain: (command: Uint8Array) => SecondRun): B => {
   const [first, ...others] = batch.commands
   if (first === undefined) return batch
-  const unmarked = batch.commands.flatMap((command, i) => (isUnchanged(contentIn(command)) ? [] : i))
-  const annotation = encodeUtf8(JSON.stringify({ ...marksIn(first), unmarked }))
+  const runs = batch.commands.map((command) => runAgain(contentIn(command)))
+  const unmarked = runs.flatMap((run, i) => (run === 'Unchanged' ? [] : i))
+  const unfilled = unmarked.length === 0 ? undefined : unmarked.filter((i) => runs[i] === 'Filled')
+  const annotation = encodeUtf8(JSON.stringify({ ...marksIn(first), unmarked, unfilled }))
   return { ...batch, commands: [annotate(kindIn(first), contentIn(first), annotation), ...others] }
 }
 
-/** Gives the mark of the command at an index of a forwarded batch, or null if it has none. */
-export const marksAmong = (commands: Commands): ((index: number) => Mark | null) => {
-  const { unmarked } = commands[0] === undefined ? {} : marksIn(commands[0])
-  return (index) => (unmarked === undefined || unmarked.includes(index) ? null : { added: marksIn(commands[index]!).added ?? [] })
+/** Gives the mark of the command at an index of a forwarded batch. */
+export const marksAmong = (commands: Commands): ((index: number) => Mark) => {
+  const { unmarked, unfilled = unmarked } = commands[0] === undefined ? {} : marksIn(commands[0])
+  return (index) => ({
+    isChecked: unmarked?.includes(index) === false,
+    mayFill: unfilled?.includes(index) === false,
+    added: marksIn(commands[index]!).added ?? [],
+  })
 }

@@ -33,7 +33,7 @@ const noCode: Code = {
   decode: absent,
   forReaders: absent,
   decodeCommand: () => undefined,
-  isUnchangedCommand: absent,
+  runAgain: absent,
   findAdded: absent,
   admitCommand: absent,
   reduce: absent,

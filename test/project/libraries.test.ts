@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { json, scanMachine } from 'rxraft'
 import { json as kvJson } from 'rxraft/kv'
 import { query, slice } from 'rxraft/store'
+import { z } from 'zod'
 import type { StandardSchema } from '../../src/options/standardSchema.js'
 import { record } from '../kv/server/cluster.js'
 import { scanCluster } from '../raft/scan/cluster.js'
@@ -80,4 +81,20 @@ describe.each(libraries)('a schema of $name', ({ row }) => {
     run(1_000)
     expect([values, store('n3').getState().last]).toMatchObject([[{ _tag: 'Reduced' }], { ...good, size: 'small' }])
   })
+})
+
+it.each(ids)("a store's leader leaves a field absent that the schema has erased at %s", (id) => {
+  const schema = z.object({
+    country: z
+      .string()
+      .default('DE')
+      .transform((text) => text || undefined),
+  })
+  const last = slice({ name: 'last', initial: [{}], reducers: (reducer) => ({ set: reducer(schema, (rows, row) => void rows.push(row)) }) })
+  const { startAll, run, store } = storeCluster({ last })
+  startAll()
+  run(2_000)
+  store(id).dispatch(last.set({ country: '' }))
+  run(1_000)
+  expect(store(id).getState().last).toEqual([{}, {}])
 })

@@ -83,8 +83,15 @@ export type BatchKey = shape.TypeOf<typeof BatchKey>
 
 export const isSameBatch = (a: BatchKey, b: BatchKey): boolean => a.session === b.session && a.serial === b.serial && a.hash === b.hash
 
-/** A batch on its way to the leader. `isRetry`: a former leader may have got it. `isOfPage`: a page sent it. */
-const BatchRequest = shape.intersection([LoggedReduce, BatchKey, shape.partial({ isRetry: shape.boolean, isOfPage: shape.boolean })])
+/**
+ * A batch on its way to the leader. `isRetry`: a former leader may have got it. `isOfPage`: a page sent it. The leader
+ * adds its defaults to all commands but those of the types in `unfilled`, and to none without that field.
+ */
+const BatchRequest = shape.intersection([
+  LoggedReduce,
+  BatchKey,
+  shape.partial({ isRetry: shape.boolean, isOfPage: shape.boolean, unfilled: shape.readonlyArray(shape.string) }),
+])
 export type BatchRequest = shape.TypeOf<typeof BatchRequest>
 
 /**
@@ -192,7 +199,12 @@ export const decodeEntry = (bytes: Uint8Array): StoreEntry | ChangesEntry | null
 }
 
 export const encodeRequest = (batch: BatchRequest): string =>
-  toJson({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }), ...(batch.isOfPage === true && { isOfPage: true }) })
+  toJson({
+    ...reduceEntry(batch),
+    ...(batch.isRetry === true && { isRetry: true }),
+    ...(batch.isOfPage === true && { isOfPage: true }),
+    unfilled: batch.unfilled,
+  })
 
 /** Null if the text is not a batch. */
 export const decodeRequest = (text: string): BatchRequest | null => {

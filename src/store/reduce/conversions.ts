@@ -8,9 +8,8 @@ import { ignoreRejection } from '../values/ignoreRejection.js'
 import { supports } from '../format/formats.js'
 
 /**
- * Converts a command of the previous version, or returns null to refuse it. It receives the output of the schema. No
- * schema checks its result, which only gets the defaults that it lacks. The leader runs it, and so does a server that
- * checks the command of a page.
+ * Converts a command of the previous version, or returns null to refuse it. It receives the output of the schema, and
+ * no schema checks its result. The leader runs it, and so does a server that checks the command of a page.
  *
  * @example
  * const toCents: CommandMigration = (command) =>

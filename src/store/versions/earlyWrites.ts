@@ -71,7 +71,8 @@ const judgeWrites = (migrate: Migration, before: State, after: State): Verdict =
     unlessThrown(() => verdictOn(migrate(sampleOf(written, extent) as State), extent))
   const verdict = judgeSample(briefExtent) ?? judgeSample(wholeExtent)
   if (verdict !== undefined) return verdict
-  const failsByCommand = unlessThrown(() => migrate(forReaders(before))) !== undefined
+  // A table migrates a row only when it is read, and the verdict reads the written ones.
+  const failsByCommand = unlessThrown(() => verdictOn(migrate(forReaders(before)), wholeExtent)) !== undefined
   if (failsByCommand) return verdictOn(undefined, briefExtent)
   // The version is activated once the bad row is mended. Until then, that row must not stop unrelated commands.
   return judgeSample(writtenExtent) ?? { _tag: 'Unjudged' }

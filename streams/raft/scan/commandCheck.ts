@@ -1,4 +1,4 @@
-import { withSchemaDefaults } from '../../../src/options/schemaDefaults.js'
+import { fillsOwnOutput, withSchemaDefaults } from '../../../src/options/schemaDefaults.js'
 import { isStandardSchema, outputIfValid, type StandardSchema } from '../../../src/options/standardSchema.js'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { type AddedFields, findAddedFields, withoutAdded } from '../../../src/scan/addedFields.js'
@@ -13,28 +13,32 @@ import { type Codec, schemaOf } from '../wire/codec.js'
 import { outputOf } from '../wire/checkedJson.js'
 import { jsonOf } from '../wire/json.js'
 
-type CommandCheck = Pick<Code, 'isUnchangedCommand' | 'findAdded' | 'admitCommand'>
+type CommandCheck = Pick<Code, 'runAgain' | 'findAdded' | 'admitCommand'>
 
 /** How a server's codec judges a command that is encoded already. `src/scan/marks.ts` says when it does. */
 export const commandCheckOf = <C>(codec: Codec<C>): CommandCheck => {
   const schema = schemaOf(codec)
-  if (schema === null) return { isUnchangedCommand: () => true, findAdded: () => [], admitCommand: (command) => command }
+  if (schema === null) return { runAgain: () => 'Unchanged', findAdded: () => [], admitCommand: (command) => command }
   if (isStandardSchema(schema))
     return {
-      isUnchangedCommand: (command) => isJsonOf(outputIfValid(schema, jsonIn(command)), command),
+      runAgain: (command) => {
+        if (isJsonOf(outputIfValid(schema, jsonIn(command)), command)) return 'Unchanged'
+        return fillsOwnOutput(schema, jsonIn(command)) ? 'Filled' : 'Changed'
+      },
       findAdded: (proposed, command) => (mayHaveFields(command) ? findDefaults(schema, proposed, command) : []),
-      admitCommand: (command, mark) => {
+      admitCommand: (command, { isChecked, mayFill, added }) => {
+        if (!mayFill) return command
         const sent = jsonIn(command)
-        const admitted = mark === null ? withSchemaDefaults(schema, sent, outputIfValid(schema, sent)) : admit(schema, sent, mark.added)
+        const admitted = isChecked ? admit(schema, sent, added) : withSchemaDefaults(schema, sent, outputIfValid(schema, sent))
         return admitted === sent ? command : encodeUtf8(jsonOf(admitted, 'All'))
       },
     }
   // Such a codec fills in its defaults when it decodes.
   return {
-    isUnchangedCommand: (command) => strippedBy(codec, command, []).length === 0,
+    runAgain: (command) => (strippedBy(codec, command, []).length === 0 ? 'Unchanged' : 'Changed'),
     findAdded: () => [],
     admitCommand: (command, mark) => {
-      if (mark !== null) refuseLoss(strippedBy(codec, command, mark.added))
+      if (mark.isChecked) refuseLoss(strippedBy(codec, command, mark.added))
       return command
     },
   }

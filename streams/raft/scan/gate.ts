@@ -91,7 +91,7 @@ export class Gate implements Protocol {
     if (batch.isResent === true) this.noteSuspect(batch)
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
-    this.submit(withMarks(sent, this.options.code.isUnchangedCommand))
+    this.submit(withMarks(sent, this.options.code.runAgain))
     this.stepResend({ _tag: 'Forwarded', batch })
   }
 
@@ -172,7 +172,7 @@ export class Gate implements Protocol {
 
   private beat(server: Server): void {
     const copy = this.electionWaiting.isInGrace() ? null : copyOfResent(this.resend, server)
-    if (copy !== null) this.message$.next(withMarks(copy, this.options.code.isUnchangedCommand))
+    if (copy !== null) this.message$.next(withMarks(copy, this.options.code.runAgain))
     this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)
     this.wake()

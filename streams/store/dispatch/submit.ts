@@ -31,6 +31,8 @@ export interface SubmitOptions {
   /** The results of the entries that this replica applies. */
   readonly result$: Observable<StoreResult>
   readonly send: (leader: NodeId, text: string) => void
+  /** The field `unfilled` of a batch for that leader. Default: none. */
+  readonly unfilledIn?: (batch: SentBatch, leader: NodeId) => ReadonlyArray<string> | undefined
   /** The further time that this many bytes may need on their way to that leader. Default: none. */
   readonly uploadMs?: (leader: NodeId, bytes: number) => number
   /**
@@ -127,13 +129,15 @@ class Submission {
 
   send(route: Route | null, tries = 0): void {
     const { batch, subscriber, onAttempt } = this
-    const { send, resendMs, uploadMs, scheduler } = this.options
+    const { send, unfilledIn, resendMs, uploadMs, scheduler } = this.options
     this.#timer?.unsubscribe()
     this.#afterUpload = null
     if (subscriber.closed) return
     if (route === null || route.term !== (batch.term ?? route.term)) return this.#firstTerm === null ? onAttempt?.(false) : undefined
     this.#firstTerm ??= route.term
-    const text = encodeRequest(route.term === this.#firstTerm ? batch : { ...batch, isRetry: true })
+    const unfilled = unfilledIn?.(batch, route.leader)
+    const request = unfilled === undefined ? batch : { ...batch, unfilled }
+    const text = encodeRequest(route.term === this.#firstTerm ? request : { ...request, isRetry: true })
     const bytes = utf8Length(text)
     this.unanswered.bytes += bytes - this.#bytes
     this.#bytes = bytes

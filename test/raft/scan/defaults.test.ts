@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { answer, json, scanMachine } from 'rxraft'
 import { z } from 'zod'
+import { withFilledFields } from '../../../src/pairs.js'
+import { annotate } from '../../../src/raft/annotated.js'
 import { findAddedFields } from '../../../src/scan/addedFields.js'
 import { asResent } from '../../../src/scan/batch.js'
 import { marksAmong, withAdded, withMarks } from '../../../src/scan/marks.js'
@@ -80,6 +82,25 @@ describe('the leader of a scan', () => {
     ],
   ])('takes no field for a default that a second transform makes, if its schema %s', (_, schema, command) => {
     expect(reducedBy(schema, schema, [command])).toEqual([schema.parse(command)])
+    // The follower of another release cannot warn of that schema.
+    expect(reducedBy(schema, z.unknown(), [schema.parse(command)]).filter((end) => typeof end !== 'string')).not.toContainEqual(
+      withFilledFields(schema.parse(command), schema.parse(schema.parse(command))),
+    )
+  })
+
+  it('leaves a field absent that the schema of both has erased, and fills the other commands of the batch', () => {
+    const country = z
+      .string()
+      .default('DE')
+      .transform((text) => text || undefined)
+    const commands = [
+      { country: '', cents: 5 },
+      { country: 'FR', cents: 5 },
+    ]
+    expect(reducedBy(z.object({ country, cents, currency }), z.object({ country, cents }), commands)).toEqual([
+      { cents: 500 },
+      { country: 'FR', cents: 500, currency: 'EUR' },
+    ])
   })
 
   it('adds a default that is transformed, or of any type', () => {
@@ -135,7 +156,15 @@ describe('a mark', () => {
 
   it('keeps those names for a second leader', () => {
     const commands = [asResent(withAdded(Uint8Array.of(1), ['.a'], 99)), withAdded(Uint8Array.of(2), ['.b'], 99)]
-    expect([0, 1].map(marksAmong(withMarks({ commands }, () => true).commands))).toEqual([{ added: ['.a'] }, { added: ['.b'] }])
+    expect([0, 1].map(marksAmong(withMarks({ commands }, () => 'Unchanged').commands))).toMatchObject([
+      { added: ['.a'] },
+      { added: ['.b'] },
+    ])
+  })
+
+  it('of 0.9.0 lets a leader fill only the commands that its follower accepts unchanged', () => {
+    const commands = [annotate(0, Uint8Array.of(1), Buffer.from('{"unmarked":[1]}')), Uint8Array.of(2)]
+    expect([0, 1].map(marksAmong(commands))).toMatchObject([{ mayFill: true }, { mayFill: false }])
   })
 
   it('makes no command too long', () => {
@@ -222,7 +251,7 @@ describe('what a leader stores passes the check of the next one', () => {
     deploy(release(null))
     send(0, [ping])
     deploy(withPayload(z.unknown()))
-    expect(warnings[0]).toMatch(/let that field be optional.*jobs\.0\.payload/)
+    expect(warnings[0]).toMatch(/make it optional.*jobs\.0\.payload/)
     deploy(withPayload(z.unknown().optional()))
     expect(send(0, [mail])).toMatchObject([{ _tag: 'Applied' }])
   })

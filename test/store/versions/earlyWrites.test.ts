@@ -105,11 +105,12 @@ describe.each([5, 200])('before the activation, with collections of %i members,'
       (draft) => (draft.sum += 500),
       (draft) => (draft.list[3]!.price = 500),
       (draft) => (draft.list[1]!.price = 500),
+      (draft) => (draft.rows.get('k1')!.price = 500),
       (draft) => draft.visits++,
       (draft) => (draft.list[3]!.name = 'tea'),
       (draft) => (draft.list[1]!.name = 'mended'),
     ]
-    expect(recipes.map((recipe) => failingAtOne(recipe))).toEqual(['shop.sum', 'shop.list', unjudged, null, null, null])
+    expect(recipes.map((recipe) => failingAtOne(recipe))).toEqual(['shop.sum', 'shop.list', unjudged, unjudged, null, null, null])
   })
 
   it('each command is judged by itself', () => {
@@ -141,6 +142,14 @@ describe.each([5, 200])('before the activation, with collections of %i members,'
       null,
     ])
   })
+})
+
+it('a write to the one row of a table at which the migration fails is told to roll back', () => {
+  const failing = leaderOf(5, (shop) => ({
+    ...shop,
+    rows: mapRows(shop.rows, (row) => (row.name === 'k1' ? row.fees[9]!.toFixed() : row)),
+  }))
+  expect(['k1', 'k2'].map((key) => failing((draft) => (draft.rows.get(key)!.price = 500)))).toEqual([unjudged, null])
 })
 
 it('the migration finds all rows of a short table', () => {
