@@ -201,8 +201,14 @@ describe('a store goes on', () => {
       const rows = mapRows(state.box.rows, (row) => code.at('mapRows', row, row))
       return code.at('migration', { ...state, box: code.at('slice', { rows }, state) }, state)
     }
+    // While a migration fails, only a reducer that reads `version` may write.
+    const visits = slice({
+      name: 'visits',
+      initial: 0,
+      reducers: (reducer) => ({ counted: reducer((count, _, { version }) => count + version) }),
+    })
     const deployed = () => {
-      const cluster = running({ box, counter })
+      const cluster = running({ box, visits })
       for (const id of ids) cluster.crash(id)
       for (const id of ids) cluster.start(id, { version: 2, migrations: { 2: migrate as never }, activation: 'manual' })
       cluster.run(2_000)
@@ -225,7 +231,7 @@ describe('a store goes on', () => {
       }
       const stops = ids.map((id) => last(cluster.store(id).stopped$))
       expect([value.name, end, stops]).toEqual([value.name, expect.stringMatching(/active|Failed/), [undefined, undefined, undefined]])
-      expect([value.name, tagOf(cluster.endOf(counter.added(1)))]).toEqual([value.name, 'Reduced'])
+      expect([value.name, tagOf(cluster.endOf(visits.counted()))]).toEqual([value.name, 'Reduced'])
       code.value = null
       if (end === 'active') cluster = deployed()
     }

@@ -125,7 +125,8 @@ describe('indexes', () => {
     it.each([1, 2])('a new index of version %i names it at each search, until it is shorter', (version) => {
       const { endOf, restart, store, sizes } = running({ rows: plain }, { snapshots: { everyEntries: 1 } })
       endOf(plain.put([id, row]))
-      for (const one of ids) restart(one, { slices: { rows }, version })
+      const waiting = version === 1 ? {} : ({ migrations: { 2: () => undefined as never }, activation: 'manual' } as const)
+      for (const one of ids) restart(one, { slices: { rows }, version, ...waiting })
       const found = () => (store('n2').getState().rows as Table<Booking, { tagged: [string] }>).by('tagged', ['a']).size
       expect(found).toThrow(why)
       expect(endOf(rows.put(['other', tagged(1)]))._tag).toBe('Reduced')
