@@ -53,7 +53,7 @@ const statusOf = (id: string, leader: () => string | null = () => 'n1'): Answers
   Status: () => {
     const progress = { term: 1, commitIndex: 1, lastApplied: 1, version: null, activation: null, store: null }
     const members = { voters: [], learners: [], failureTolerance: 0 }
-    const rest = { conditions: [], formerCode: null, isScan: false, options: null }
+    const rest = { conditions: [], copies: [], formerCode: null, isScan: false, options: null }
     return done({ id, role: 'Follower', leader: leader(), reason: null, addresses: [], ...progress, ...members, ...rest })
   },
 })
