@@ -12,7 +12,7 @@ it('each release check has all single faults, and ten commits share the pairs be
   expect(new Set(checks.flat()).size).toBe(scenes.length)
 })
 
-it('it has all pairs after a change of the code that judges servers', () => {
+it('a release check has all pairs after a change of the code that judges servers', () => {
   expect(releaseScenes(new Set([...ordinary, 'src/raft/beside/reports.ts']), '0')).toEqual(scenes)
 })
 
