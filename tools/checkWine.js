@@ -11,7 +11,7 @@ import { createWine, until } from './underWine.js'
 
 const [nodeExe = ''] = process.argv.slice(2)
 if (!existsSync(nodeExe)) {
-  console.error('Install Wine, and name a node.exe of version 26 or later: npm run harness -- wine PATH')
+  console.error('Install Wine 10, and name a node.exe of version 26 or later: npm run harness -- wine PATH')
   process.exit(2)
 }
 

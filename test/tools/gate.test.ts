@@ -57,7 +57,8 @@ const withStandIns =
       'etcd',
       'etcdctl',
       'firefox-esr',
-      'wine',
+      'mmdebstrap',
+      'bwrap',
     ])
       writeFileSync(join(bin, name), standIn, { mode: 0o755 })
     const env = { PATH: `${bin}:${process.env['PATH']}`, SINCE: 'abc' }
