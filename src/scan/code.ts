@@ -97,9 +97,10 @@ export interface Code<S = unknown> {
   /** With a layout, the codec sees only the changed rows, and the log holds patches of its JSON. */
   readonly layout: Layout
   readonly encode: (state: S) => Uint8Array
-  readonly decode: (data: Uint8Array) => S
+  /** `json` spares a codec of io-ts the parsing of those bytes. */
+  readonly decode: (data: Uint8Array, json?: unknown) => S
   /** The state that `decode` makes of `stored`, as readers get it: see forReaders.ts. */
-  readonly forReaders: (decode: () => S, stored: unknown) => S
+  readonly forReaders: (decode: (json?: unknown) => S, stored: unknown) => S
   readonly decodeCommand: (command: Uint8Array) => unknown
   /** What the commands' codec makes of a command that it has encoded. */
   readonly runAgain: (command: Uint8Array) => SecondRun

@@ -30,8 +30,9 @@ export const readerOf = <S>(schema: unknown, compare: Code['compare']): Code<S>[
   if (schema === null || schema === undefined) return (decode) => decode()
   const shape = shaperWith(agreed)
   return (decode, stored) => {
-    const state = decode()
-    const read = isStandardSchema(schema) ? shape(schema, state) : agreed(isBytes(stored) ? jsonIn(stored) : stored, state, decode)
+    const json = isBytes(stored) && !isStandardSchema(schema) ? jsonIn(stored) : undefined
+    const state = decode(json)
+    const read = isStandardSchema(schema) ? shape(schema, state) : agreed(json ?? stored, state, decode)
     return freezeState(read as S, state)
   }
 }

@@ -57,9 +57,9 @@ export const dataOf = <S>(code: Code<S>, { stored, value }: Replica<S>): Uint8Ar
   stored === undefined && either.isRight(value) ? code.encode(value.right) : bytesOf(stored)
 
 /** Decodes the bytes of a state, and adds the new fields of this server's seed. Throws if the codec refuses them. */
-export const decodeState = <S>(code: Code<S>, data: Uint8Array, { added }: Fields): S => {
+export const decodeState = <S>(code: Code<S>, data: Uint8Array, { added }: Fields, json?: unknown): S => {
   try {
-    return withFields(code.decode(data), code.seed, added)
+    return withFields(code.decode(data, json), code.seed, added)
   } catch (thrown) {
     // The codec may require the new fields.
     const completed = added.length > 0 ? withEncodedFields(data, code.seedData, added) : null
@@ -73,7 +73,7 @@ export const readState = <S>(code: Code<S>, stored: unknown, fields: Fields): ei
   if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, fields.added))
   return either.tryCatch(
     () => {
-      const state = code.forReaders(() => decodeState(code, bytesOf(stored), fields), stored)
+      const state = code.forReaders((json) => decodeState(code, bytesOf(stored), fields, json), stored)
       return isBytes(stored) ? state : shareParts(freeze(stored, true), state)
     },
     (thrown) => thrown,

@@ -164,7 +164,7 @@ export function scanMachine<S, C>(
     _tag: 'ScanMachine',
     seed: () => decode(seedData),
     reduce,
-    codec: { encode, decode: (data) => forReaders(() => decode(data), data) },
+    codec: { encode, decode: (data) => forReaders((json) => decode(data, json), data) },
     storing,
     result,
     createServer: createScanServer,

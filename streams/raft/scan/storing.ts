@@ -4,7 +4,7 @@ import { readerOf } from '../../../src/scan/forReaders.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import { layoutOf } from '../../../src/scan/layout.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import type { IoTsCodec } from '../wire/checkedJson.js'
+import { decodedBy, type IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json, schemaOf } from '../wire/codec.js'
 import { compareValues, type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
 
@@ -16,13 +16,14 @@ export interface Storing<S> extends Pick<Code<S>, 'isJson' | 'layout' | 'encode'
 /** Reads the option `codec` of `scanMachine`. Throws `InvalidOption` if the codec refuses the seed. */
 export const storingOf = <S>(option: Codec<S> | IoTsCodec<S> | undefined, seed: S): Storing<S> => {
   const given = option === undefined ? json<S>() : isIoTs(option) ? json(option) : option
-  const codec: Codec<S> = {
+  const schema = schemaOf(given)
+  const codec: Pick<Code<S>, 'encode' | 'decode'> = {
     encode: (state) => commandBytes(given, state),
-    decode: (data) => freezeState(given.decode(new Uint8Array(data))),
+    decode: (data, parsed) =>
+      freezeState(parsed === undefined ? given.decode(new Uint8Array(data)) : (decodedBy(schema as IoTsCodec<unknown>, parsed) as S)),
   }
   const isJson = option === undefined
   const roundTrip = isJson ? throughJson : throughCodec(codec)
-  const schema = schemaOf(given)
   return {
     ...codec,
     isJson,

@@ -58,7 +58,8 @@ export const outputOf = (schema: StandardSchema, value: unknown): unknown => {
   return output.right
 }
 
-const decodedBy = (codec: IoTsCodec<unknown>, json: unknown): unknown => {
+/** Throws a `TypeError` if the JSON does not fit. */
+export const decodedBy = (codec: IoTsCodec<unknown>, json: unknown): unknown => {
   const decoded = codec.decode(json)
   if (decoded._tag === 'Left') throw refusal(codec, errorsIn(decoded))
   return decoded.right
