@@ -39,7 +39,7 @@ export type MeterCallback = (result: { observe(value: number, attributes?: Recor
 /**
  * Reports a server's metrics to OpenTelemetry, under the names that `/metrics` has, for as long as it is subscribed to.
  * A histogram comes as three counters, `…_bucket`, `…_sum` and `…_count`, which is how Prometheus stores one. The
- * stream emits nothing, and completes with `metrics$`.
+ * stream emits nothing, and completes with `metrics$`. Each gauge then ends with a 0.
  *
  * @example
  * import { metrics } from '@opentelemetry/api'
@@ -54,10 +54,14 @@ export const reportMetrics = (metrics$: Observable<Metrics>, meter: Meter): Obse
       const samplesNow = kind === 'Gauge' ? withEnded() : (samples: Samples): Samples => samples
       const callback: MeterCallback = (result) => {
         for (const { value, labels } of samplesNow(latest.get(name) ?? [])) result.observe(value, { ...labels })
+        // The SDK is walking over its callbacks now, and would skip the next one.
+        if (subscriber.closed) void Promise.resolve().then(() => instrument.removeCallback(callback))
       }
       instrument.addCallback(callback)
-      subscriber.add(() => instrument.removeCallback(callback))
+      // A gauge stays for one more collection, in which all its series have ended.
+      if (kind === 'Counter') subscriber.add(() => instrument.removeCallback(callback))
     }
+    subscriber.add(() => (latest = new Map()))
     subscriber.add(
       metrics$.subscribe({
         next: (metrics) => {
