@@ -73,7 +73,9 @@ const contend = async (lock: string, contender: Contender): Promise<StorageError
   const made = `${lock}.${own.token}`
   mkdirSync(made, { mode: directoryMode })
   try {
-    writeFileSync(holderFile(made), JSON.stringify({ ...own, ...(hasSocket && { inode: inodeOf(made) }) }), { mode: fileMode })
+    writeFileSync(holderFile(made), JSON.stringify({ ...own, ...(hasSocket && { inode: inodeOf(made), device: deviceOf(lock) }) }), {
+      mode: fileMode,
+    })
     for (let tries = 0; tries < maxTries; tries++) {
       if (install(made, lock)) return null
       const found = holderOf(lock)
@@ -111,17 +113,22 @@ const takeOver = async (lock: string, dead: Holder | null, made: string, contend
 
 /**
  * A socket that answers decides, even if the holder names another boot: some containers get a boot id of their own. On
- * another kernel, only the pulse shows a holder. On this one, a dead socket decides, or else the process id, unless
- * the lock is a copy. `tar` leaves sockets out of its copies.
+ * another kernel, only the pulse shows a holder. A second mount of the volume has a device of its own, through which
+ * each socket refuses and inodes may differ. Otherwise a dead socket decides, or else the process id, unless the lock
+ * is a copy. `tar` leaves sockets out of its copies.
  */
 const isAlive = async (lock: string, holder: Holder, made: string): Promise<boolean> => {
   const socket = await probe(dirname(lock), lockSocketName(holder.token))
   if (socket === 'Listening') return true
-  if (isOfOtherKernel(holder)) return runsHere(holder) || hasPulse(holderFile(lock), holderFile(made))
+  const isBeating = (): Promise<boolean> => hasPulse(holderFile(lock), holderFile(made))
+  if (isOfOtherKernel(holder)) return runsHere(holder) || isBeating()
   const hasSocket = holder.inode !== undefined
-  if (socket === 'Dead' || (hasSocket && holder.inode !== inodeOf(lock))) return false
+  const mayBeCopy = hasSocket && holder.inode !== inodeOf(lock)
+  if (hasSocket && holder.device !== deviceOf(lock))
+    return isOfOtherContainer(holder) ? isBeating() : runsHere(holder) && (!mayBeCopy || isBeating())
+  if (socket === 'Dead' || mayBeCopy) return false
   if (!isOfOtherContainer(holder)) return runsHere(holder)
-  return (hasSocket && socket === 'Forbidden') || hasPulse(holderFile(lock), holderFile(made))
+  return (hasSocket && socket === 'Forbidden') || isBeating()
 }
 
 /** A new socket refuses for a moment before it listens. So the former holder may have removed this contender's too. */
@@ -143,6 +150,8 @@ const isHeld = async (lock: string, { own, hasSocket }: Contender): Promise<bool
 const holderFile = (lock: string): string => join(lock, 'holder')
 
 const inodeOf = (lock: string): string | undefined => statSync(lock, { bigint: true, throwIfNoEntry: false })?.ino.toString()
+
+const deviceOf = (lock: string): string => statSync(dirname(lock), { bigint: true }).dev.toString()
 
 /** The holder of a lock. Null if its file makes no sense; undefined without a file: then the lock is being removed. */
 const holderOf = (lock: string): Holder | null | undefined => {

@@ -31,6 +31,8 @@ const Holder = t.intersection([
       namespace: t.string,
       /** The inode of the lock, which its copies do not have. Only a holder with a socket names it. */
       inode: t.string,
+      /** The device through which it reaches the directory. Its socket answers only through that one. */
+      device: t.string,
     }),
   ),
 ])

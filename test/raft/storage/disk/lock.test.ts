@@ -225,6 +225,41 @@ describe('the socket of the lock', () => {
     expect(await takes(lock)).toBe(false)
   })
 
+  describe('that refuses through another device', () => {
+    const container = { pid: gone, namespace: 'pid:[1]' }
+    /** A second mount shows a file on which nobody listens. */
+    const heldThrough = async (lock: string, change: Partial<Holder>) => {
+      const holder = await held(lock, { device: '1', ...change })
+      rmSync(join(dirname(lock), holder.socket))
+      writeFileSync(join(dirname(lock), holder.socket), '')
+      expect(await probe(dirname(lock), holder.socket)).toBe('Dead')
+      return holder
+    }
+
+    it.each<[string, Partial<Holder>]>([
+      ['in another container', container],
+      ['whose mount has other inodes', { ...container, inode: '1' }],
+      ['of 0.9.0, which names no device', { ...container, device: undefined as never }],
+      ['in this container', {}],
+    ])('keeps the lock of a holder %s', async (_, change) => {
+      const lock = aLock()
+      await heldThrough(lock, change)
+      expect(await takeLock(lock)).toMatchObject({ left: { _tag: 'Locked' } })
+    })
+
+    it('frees the lock when the pulse has ended', async () => {
+      const lock = aLock()
+      await (await heldThrough(lock, container)).kill()
+      expect(await takes(lock)).toBe(true)
+    }, 15_000)
+
+    it.each([container, { device: '1' }])('is not waited for if the holder is known to be dead: %j', async (change) => {
+      const lock = aLock()
+      await (await held(lock, change)).kill()
+      expect(await Promise.race([takes(lock), pause(3_000, false, { ref: false })])).toBe(true)
+    })
+  })
+
   it('lies beside a lock that has only its file, as 0.7.0 needs it', async () => {
     const lock = aLock()
     await takes(lock)
