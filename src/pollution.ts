@@ -1,6 +1,7 @@
 /*
  * A reducer that looks up a user's id in a record gets `Object.prototype` for the id `__proto__`, and `Object` for the
- * id `constructor`. What it then writes would change every object of the process.
+ * id `constructor`. What it then writes would change every object of the process. `inheritedNames.ts` prevents that for
+ * the names that a command holds. This is for a name that the reducer computes, and for the entries of former releases.
  */
 
 const shared: ReadonlyArray<object> = [Object.prototype, Array.prototype, Object, Array]

@@ -18,3 +18,7 @@ export const partAt = (value: unknown, key: string | number): unknown =>
 export const fieldsOf = (value: unknown): ReadonlyArray<string> => (isPlainRecord(value) ? Object.keys(value) : [])
 
 export const lacks = (value: unknown, field: string): boolean => isPlainRecord(value) && !Object.hasOwn(value, field)
+
+/** A shallow copy of a record or an array, with the same prototype. */
+export const unfrozenCopy = <T extends object>(value: T): T =>
+  (Array.isArray(value) ? Object.assign([], value) : Object.setPrototypeOf({ ...value }, Reflect.getPrototypeOf(value))) as T

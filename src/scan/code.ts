@@ -81,6 +81,8 @@ export interface ReduceOptions<S> {
   readonly complete?: (returned: S) => S
   /** The command for a second run, because the first may have written to it. */
   readonly decodeAgain?: () => unknown
+  /** False if the command surely holds no name that objects inherit, which spares a search. */
+  readonly mayHoldInherited?: boolean
   /** The state as it has passed the codec. Without it, the whole next state passes the codec. */
   readonly checked?: Checked<S>
   /** True if the log lacks the outcome. Each server then reduces, and must come to the same end as former releases. */

@@ -1,3 +1,4 @@
+import type { Guard } from '../../inheritedNames.js'
 import { shareWeakMap } from '../../platform.js'
 import type { State } from '../values/state.js'
 import type { ReducerContext } from './reducer.js'
@@ -13,6 +14,8 @@ export interface Transaction {
   readonly initial: State
   /** A prediction has `received`: the slices as a server has sent them. */
   readonly rules: { readonly logFormat: number; readonly received?: State | undefined }
+  /** Absent unless the command holds a name that objects inherit. */
+  readonly guard?: Guard | undefined
   /** Set by a read that has failed. */
   refusal?: Error
 }

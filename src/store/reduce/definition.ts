@@ -10,6 +10,8 @@ export interface SliceDefinition<S> {
   readonly initial: S
   readonly reducers: Readonly<Record<string, AnyReducer>>
   readonly withCloneInput?: WithCloneInput
+  /** Throws `InvalidOption` if this slice cannot be in a store that has a command of this type. */
+  readonly checkCommand?: (type: string) => void
 }
 
 /** A slice of any state. */

@@ -1,4 +1,5 @@
 import { current, isDraft, isDraftable, original } from 'immer'
+import { unfrozenCopy } from '../../records.js'
 import { unlessThrown } from '../../thrown.js'
 import { wholeDraft } from '../values/current.js'
 
@@ -40,17 +41,14 @@ export const thawed = (result: unknown, base: unknown): unknown => {
       const part = value[key]
       const next = isObject(part) ? withDrafts(part, former[key]) : null
       if (next === null) continue
-      found ??= Object.isFrozen(value) ? copyOf(value) : value
-      if (next !== part) Reflect.set(found === value ? (found = copyOf(value)) : found, key, next)
+      found ??= Object.isFrozen(value) ? unfrozenCopy(value) : value
+      if (next !== part) Reflect.set(found === value ? (found = unfrozenCopy(value)) : found, key, next)
     }
     return found
   }
   // The check of the result refuses one that is deeper than the stack, and says why.
   return unlessThrown(() => withDrafts(result, base)) ?? result
 }
-
-const copyOf = (value: Parts): object =>
-  Array.isArray(value) ? Object.assign([], value) : (Object.setPrototypeOf({ ...value }, Reflect.getPrototypeOf(value)) as object)
 
 /**
  * Runs a recipe on a draft. If it has changed nothing and has failed at freezing a draft, `again` gets the state behind

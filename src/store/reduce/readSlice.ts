@@ -27,7 +27,8 @@ export function readSlice(context: ReducerContext, slice?: Partial<AnySlice>): u
   if (!Object.hasOwn(initial, name)) return refuse(transaction, `The store has no slice ${name}: add it to \`slices\`.`)
   if (!Object.hasOwn(rules.received ?? state, name))
     return refuse(transaction, `The slice ${name} is not in the state yet: read it only from the \`version\` on that brings it.`)
-  return guardMissingFields(forReaders(state[name]), name, transaction)
+  const read = forReaders(state[name])
+  return guardMissingFields(transaction.guard?.(read) ?? read, name, transaction)
 }
 
 /** The command fails even if its reducer catches this. */

@@ -6,12 +6,13 @@ import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.
 import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { stateIsFull } from '../format/size.js'
 import { addKnown, measureIfNew, measureOf } from '../values/measure.js'
+import { type Guard, isInherited, withOwnKeys } from '../../inheritedNames.js'
 import { checkNextState } from '../../nextState.js'
 import { withoutPollution } from '../../pollution.js'
 import { runUnderFormat } from '../table/formerReads.js'
 import { checkReplicable } from '../values/replicable.js'
 import { type AnyTable, internals, isTable, type ProducedSlice } from '../values/tableInternals.js'
-import { isRecord, type PlacedTable, type State, tablesIn, withField, withPartAt } from '../values/state.js'
+import { isRecord, type PlacedTable, type State, tablesIn, tablesOfSlice, withField, withPartAt } from '../values/state.js'
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
@@ -116,6 +117,7 @@ export class RootReducer {
     this.slices = new Map(definitions)
     for (const [name, { reducers }] of definitions)
       for (const [key, reducer] of Object.entries(reducers)) this.reducers.set(`${name}/${key}`, reducer)
+    for (const [, { checkCommand }] of definitions) for (const type of this.reducers.keys()) checkCommand?.(type)
     const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
     this.tables = tablesIn(given)
     this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozenCopy<State>(given, stateToJson))
@@ -157,23 +159,30 @@ export class RootReducer {
     const name = sliceOf(type)
     let replied: Pick<ReduceResult, 'reply'> | undefined
     try {
-      const runRecipe = (draft: unknown): unknown => {
-        replied = undefined
-        // A reducer may change its payload. That must reach neither the command nor another run.
-        const decoded = codec.decode(supports(rules, 'changes') ? mutableCopy(payload) : payload)
-        if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
+      const runDecoded = (decoded: unknown, draft: unknown, guard?: Guard): unknown => {
         const given = { version, user: user ?? null, now }
         const context = adaptContext?.(given) ?? given
-        const transaction = { name, state, initial: this.initial, rules }
-        const run = (): unknown => runInTransaction(context, transaction, () => ignoreRejection(recipe(draft, decoded.right, context)))
+        const transaction = { name, state, initial: this.initial, rules, guard }
+        const run = (): unknown => runInTransaction(context, transaction, () => ignoreRejection(recipe(draft, decoded, context)))
         const returned = runGuarded(run, rules)
         if (!isReply(returned)) {
-          if (isJudged(returned, state[name], rules)) checkNextState(returned, { draft, former: state[name], seed: this.initial[name] })
+          if (isJudged(returned, state[name], rules))
+            checkNextState(returned, { draft, former: state[name], seed: this.initial[name], isSame: hasSameJson })
           return returned
         }
         replied = { reply: copyReply(returned, rules) }
         if (isDecline(returned)) throw new Error(declinedProblem) // Immer then discards the draft.
         return returned.state
+      }
+      const runRecipe = (draft: unknown): unknown => {
+        replied = undefined
+        let hasInherited = isInherited(user)
+        // A reducer may change its payload. That must reach neither the command nor another run.
+        const copy = supports(rules, 'changes') ? mutableCopy(payload, (text) => (hasInherited ||= isInherited(text))) : payload
+        const decoded = codec.decode(copy)
+        if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
+        if (!hasInherited || !supports(rules, 'changes')) return runDecoded(decoded.right, draft)
+        return withOwnKeys([decoded.right, user], draft, (guarded, guard) => runDecoded(decoded.right, guarded, guard))
       }
       return Object.assign(produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules), replied)
     } catch (error) {
@@ -188,7 +197,13 @@ export class RootReducer {
  * loses its table are refused later, with better advice.
  */
 const isJudged = (returned: unknown, slice: unknown, rules: LogRules): boolean =>
-  returned !== undefined && supports(rules, 'changes') && tableIn(slice) === undefined && classOf(returned) !== 'Promise'
+  returned !== undefined && supports(rules, 'changes') && classOf(returned) !== 'Promise' && !losesTable(returned, slice)
+
+const losesTable = (returned: unknown, slice: unknown): boolean =>
+  tableIn(slice) !== undefined &&
+  tablesOfSlice('', slice).some(({ path: [, field] }) => field === undefined || !isRecord(returned) || !Object.hasOwn(returned, field))
+
+const hasSameJson = (a: unknown, b: unknown): boolean => a === b || toJson(a) === toJson(b)
 
 /** `validate` at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
 export const validateAtPage = (rootReducer: RootReducer, given: StoreCommand, maxBytes = Infinity): ValidatedCommand => {

@@ -9,7 +9,7 @@ import { headOfLine, keyOfHead } from '../rows/order.js'
 import type { Runs } from './reruns.js'
 import type { ChangedTable, TableRun } from '../values/tableInternals.js'
 import { LooseRows, type Peek } from './looseRows.js'
-import { checkRow } from './oversized.js'
+import { rowCheckOf } from './oversized.js'
 import { Searchable } from './reads.js'
 import { draftRow, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
@@ -215,7 +215,7 @@ export class DraftedTable extends Searchable {
   #write(head: string, row: unknown): void {
     const json = this.#jsonOf(head, row)
     const hasArray = json.includes('[')
-    if (hasArray) checkRow(this.#contents, `${head}${json}\n`, this.#isPlain)
+    if (hasArray) rowCheckOf(this.#run)(this.#contents, `${head}${json}\n`)
     if (this.#isPlain && hasArray && json.length > maxLightLength && !this.#heavy?.has(head)) {
       this.#heavy ??= new Map()
       this.#heavy.set(head, json)

@@ -1,13 +1,15 @@
+import { lazy } from '../../lazy.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
+import { type FormatRules, supports } from '../format/formats.js'
 import { type Contents, headOfEntry, type Index, jsonOfLine } from '../rows/contents.js'
-import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead } from '../rows/entries.js'
+import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead, valueAt } from '../rows/entries.js'
 import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 
-/* Refuses rows whose array would have too many entries in an index. */
+/* Refuses rows that an index cannot hold: their array would have too many entries, or they have two arrays. */
 
 /** Throws if a command may not write this line. Only the indexes that the log names count, so all servers agree. */
-export const checkRow = ({ counted: { indexes } }: Contents, line: string, countsNulls = false): void => {
+const checkRow = ({ counted: { indexes } }: Contents, line: string, countsNulls = false): void => {
   if (indexes.length === 0) return
   const row: unknown = JSON.parse(jsonOfLine(line))
   const exceeds = countsNulls ? isOversizedWithNulls : isOversized
@@ -15,11 +17,28 @@ export const checkRow = ({ counted: { indexes } }: Contents, line: string, count
   if (fields !== undefined) throw oversized(headOfLine(line), fields)
 }
 
-/** The same for many lines. */
-export function* checkRows(contents: Contents, rows: Lines = contents.rows): TimeSliced<void> {
+/** The same for a command that only the leader reduces. An index would miss the row by its second array. */
+const checkNewRow = (contents: Contents, line: string): void => {
+  checkRow(contents, line, true)
+  if (line.indexOf('[') === line.lastIndexOf('[')) return
+  const row = lazy((): unknown => JSON.parse(jsonOfLine(line)))
+  for (const { name, fields } of contents.indexes) {
+    const arrays = fields.length === 1 ? [] : fields.filter((field) => Array.isArray(valueAt(row(), field)))
+    if (arrays.length > 1)
+      throw new TypeError(
+        `The index ${name} takes an array in only one field, and a row has one in ${arrays.join(' and ')}: make an index for each.`,
+      )
+  }
+}
+
+/** In a former format each replica reduces, so a command that applied then must apply now. */
+export const rowCheckOf = (rules: FormatRules): typeof checkNewRow => (supports(rules, 'changes') ? checkNewRow : checkRow)
+
+/** Checks many lines. */
+export function* checkRows(contents: Contents, rows: Lines = contents.rows, check = checkRow): TimeSliced<void> {
   const isPauseDue = createPacer()
   for (const line of linesIn(rows)) {
-    if (line.includes('[')) checkRow(contents, line)
+    if (line.includes('[')) check(contents, line)
     if (isPauseDue(line.length)) yield
   }
 }

@@ -8,7 +8,7 @@ import { type AnyTable, type ChangedTable, internals, isTable, type ProducedSlic
 import { copyOf, placeTables, type State } from '../values/state.js'
 import { type DraftedSlice, LazyDraft } from './lazyDraft.js'
 import { Runs } from './reruns.js'
-import { checkRows } from './oversized.js'
+import { checkRows, rowCheckOf } from './oversized.js'
 
 /**
  * A slice with tables after a reducer, as immer's `produce` makes any other. Immer drafts no instance of a class, so it
@@ -42,7 +42,7 @@ const produceOnce = (slice: unknown, run: TableRun, runs: Runs): ProducedSlice =
     const part = produced === base ? lazy.draft : lazy.partIn(produced)
     const isInPlace = part === lazy.draft
     if (isInPlace && lazy.opened === undefined) continue
-    const table = sameOr(lazy.table, isInPlace ? lazy.contents : contentsOfReplacement(lazy, part, tables), run)
+    const table = sameOr(lazy.table, isInPlace ? lazy.contents : contentsOfReplacement(lazy, part, tables, run), run)
     if (table === lazy.table) continue
     changed.push({ path: lazy.path, before: lazy.table, table, formerLines: isInPlace ? DraftedTable.formerLines(lazy.open()) : null })
   }
@@ -81,10 +81,10 @@ const visitOpened = (tables: ReadonlyArray<LazyDraft>, visit: (table: DraftedTab
 }
 
 /** A reducer may replace a table by another table, or by the draft of one. Throws for any other value. */
-const contentsOfReplacement = ({ path, table }: LazyDraft, part: unknown, tables: ReadonlyArray<LazyDraft>): Contents => {
+const contentsOfReplacement = ({ path, table }: LazyDraft, part: unknown, tables: ReadonlyArray<LazyDraft>, run: TableRun): Contents => {
   const contents = isTable(part) ? part[internals].contents : tables.find(({ draft }) => draft === part)?.contents
   if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
-  if (isTable(part)) atOnce(checkRows(table[internals].contents, contents.rows))
+  if (isTable(part)) atOnce(checkRows(table[internals].contents, contents.rows, rowCheckOf(run)))
   return contents
 }
 

@@ -4,8 +4,10 @@ import { fn, record } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { StandardSchema } from '../../../src/options/standardSchema.js'
-import { InvalidCommand } from '../../../src/store/reduce/rootReducer.js'
+import { definition } from '../../../src/store/reduce/definition.js'
+import { InvalidCommand, sliceOf } from '../../../src/store/reduce/rootReducer.js'
 import { type AnyReducer, reducer, type Reducer } from '../../../src/store/reduce/reducer.js'
+import { unlessThrown } from '../../../src/thrown.js'
 import { type Slice, slice } from './slice.js'
 
 /**
@@ -25,6 +27,8 @@ export interface ReduxSlice<S, Actions> {
   readonly getInitialState: () => S
   readonly caseReducers: object
   readonly actions: Actions
+  /** The whole reducer, which a store only asks whether the slice has `extraReducers`. */
+  readonly reducer?: (state: never, action: never) => unknown
 }
 
 /** The options of `fromSlice`. */
@@ -39,8 +43,8 @@ type ActionCreator = (...args: never) => { readonly payload?: unknown }
 
 /**
  * Makes a slice from one of Redux Toolkit's `createSlice`. The reducers and the `prepare` functions stay as they are.
- * Its `extraReducers` are not used, because a command belongs to one slice. Throws `InvalidOption` for a thunk: work
- * that waits belongs before `dispatch`.
+ * Throws `InvalidOption` for a thunk: work that waits belongs before `dispatch`. A store throws it if the slice's
+ * `extraReducers` react to one of its commands, because a command has one reducer.
  *
  * @example
  * const counterSlice = {
@@ -53,7 +57,7 @@ type ActionCreator = (...args: never) => { readonly payload?: unknown }
  * createStore({ id: 'n1', network, storage, slices: { counter } }).dispatch(counter.added(2))
  */
 export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]: ActionCreator }>(
-  { name, getInitialState, caseReducers, actions }: ReduxSlice<S, Actions>,
+  { name, getInitialState, caseReducers, actions, reducer: whole }: ReduxSlice<S, Actions>,
   options: FromSliceOptions = {},
 ): Slice<S, { readonly [Name in keyof Actions]: Reducer<Draft<S>, unknown, Parameters<Actions[Name]>> }> => {
   const { codecs } = checked(options, { codecs: {} as NonNullable<FromSliceOptions['codecs']> }, { codecs: record })
@@ -75,7 +79,34 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
       }),
     ]
   })
-  return slice({ name, initial: getInitialState(), reducers: Object.fromEntries(reducers) }) as never
+  const made = slice({ name, initial: getInitialState(), reducers: Object.fromEntries(reducers) })
+  const checkCommand = (type: string): void => {
+    if (whole !== undefined && hasExtraReducer(whole as CaseReducer, type, sliceOf(type) === name))
+      throw new InvalidOption(
+        `slices.${name}`,
+        `has \`extraReducers\` that react to ${type}, but a command runs only its own reducer: do that work there, ` +
+          'merge the two slices, or dispatch a second command',
+      )
+  }
+  return { ...made, [definition]: { ...made[definition], checkCommand } } as never
+}
+
+/**
+ * Redux Toolkit shows its `extraReducers` to nobody. But it touches the state only if one of them takes the action. A
+ * matcher that looks at the payload may take it too. The first touch throws, so no reducer of the user runs.
+ */
+const hasExtraReducer = (whole: CaseReducer, type: string, isOwn: boolean): boolean => {
+  const { proxy: untouchable, revoke } = Proxy.revocable({}, {})
+  revoke()
+  let reads = 0
+  const action = {
+    payload: untouchable,
+    /** The first read finds the slice's own reducer, and the later ones are those of matchers. */
+    get type(): string {
+      return isOwn && reads++ === 0 ? '' : type
+    },
+  }
+  return unlessThrown(() => whole(untouchable, action) === untouchable) !== true
 }
 
 type CaseReducer = (draft: unknown, action: Action & { readonly type: string }) => unknown

@@ -177,9 +177,12 @@ describe('the state of a scanMachine', () => {
     })
   })
 
-  it.each(['__proto__', 'constructor'])('is all that a command with the key %s can change', (key) => {
-    const machine = scanMachine((users: Record<string, { isAdmin?: true }>, id: string) => void ((users[id] ??= {}).isAdmin = true), {})
-    expect(() => machine.reduce(machine.seed(), key)).toThrow('wrote to a prototype')
+  it.each(['__proto__', 'constructor'])('is all that a reducer can change which computes the key %s', (key) => {
+    const machine = scanMachine(
+      (users: Record<string, { isAdmin?: true }>, id: string) => void ((users[id.toLowerCase()] ??= {}).isAdmin = true),
+      {},
+    )
+    expect(() => machine.reduce(machine.seed(), key.toUpperCase())).toThrow('wrote to a prototype')
     expect('isAdmin' in Object).toBe(false)
   })
 

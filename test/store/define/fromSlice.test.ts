@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { fromSlice } from '../../../streams/store/define/fromSlice.js'
+import { slice } from '../../../streams/store/define/slice.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 
 interface Action<P> {
@@ -52,5 +53,34 @@ describe('a slice of Redux Toolkit', () => {
     const basket = fromSlice({ ...toolkit, actions: { ...toolkit.actions, added: (payload: string) => ({ payload, meta: 1 }) } })
     expect(() => basket.added('a')).toThrow('basket/added: has `meta` or `error`, and only the payload is replicated')
     expect(() => new RootReducer({ basket }).validate((() => undefined) as never)).toThrow('thunks cannot be replicated')
+  })
+})
+
+describe('a store with `extraReducers`', () => {
+  type Matcher = (action: Action<{ isReset?: boolean }>) => boolean
+  const user = slice({ name: 'user', initial: 0, reducers: (reducer) => ({ deleted: reducer(() => 0) }) })
+
+  /** This reducer chooses its cases as that of Redux Toolkit does. */
+  const basketWith = (cases: Record<string, unknown>, ...matchers: Matcher[]) => {
+    const all: Record<string, unknown> = { ...cases, 'basket/added': true, 'basket/emptied': true, 'basket/named': true }
+    const reducer = (state: object, action: Action<object>) =>
+      all[action.type] !== undefined || matchers.some((matches) => matches(action)) ? { ...state } : state
+    return fromSlice({ ...toolkit, reducer })
+  }
+
+  it.each<[string, string, Record<string, unknown>, ...Matcher[]]>([
+    ['a case for another slice', 'user/deleted', { 'user/deleted': true }],
+    ['a matcher for another slice', 'user/deleted', {}, ({ type }) => type.endsWith('/deleted')],
+    ['a matcher for its own slice', 'basket/named', {}, ({ type }) => type === 'basket/named'],
+    ['a matcher that looks at the payload', 'user/deleted', {}, ({ payload }) => payload.isReset === true],
+  ])('refuses %s', (_, type, cases, ...matchers) => {
+    expect(() => new RootReducer({ user, basket: basketWith(cases, ...matchers) })).toThrow(
+      `slices.basket: has \`extraReducers\` that react to ${type}, but`,
+    )
+  })
+
+  it('accepts those that react to none of its commands', () => {
+    const basket = basketWith({ 'cart/fetched/fulfilled': true }, ({ type }) => type.endsWith('/rejected'))
+    expect(new RootReducer({ user, basket }).initial).toEqual({ user: 0, basket: { items: [] } })
   })
 })

@@ -1,9 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
+import { either } from 'fp-ts'
 import { freeze, produce } from 'immer'
 import * as t from 'io-ts'
 import { frozenCopy, newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { json, scanMachine } from '../../../streams/index.js'
-import { answer, slice } from '../../../streams/store.js'
+import { answer, slice, table } from '../../../streams/store.js'
 import { scanCluster } from '../../raft/scan/cluster.js'
 import { ids, running } from '../cluster.js'
 import { ordinaryReducers, type Reducer } from './ordinaryReducers.js'
@@ -39,12 +40,14 @@ const inScan = ({ seed, state, reducer, command }: Case): unknown => {
 const endsOf = (one: Case) => [inScan(one), inStore(one)]
 const twice = (end: unknown) => [end, end]
 const refusalOf = (what: string) =>
-  expect.stringMatching(new RegExp(`^The reducer has returned ${what}, .*answer\\(undefined, nextState\\)`))
+  expect.stringMatching(new RegExp(`^The reducer has returned ${RegExp.escape(what)}, .*answer\\(undefined, nextState\\)`))
 
 const explicit =
   (reducer: Reducer): Reducer =>
   (state, command) =>
     answer(undefined, reducer(state, command))
+
+const withoutSpread = 'an object without the other fields of the state (is `...state` missing?)'
 
 const bank = { seed: { accounts: {} }, state: { accounts: { ann: { cents: 1 } } } }
 type Bank = typeof bank.state
@@ -58,6 +61,16 @@ describe('a command fails if its reducer returns', () => {
     ['an Object', { seed: [], state: [1], reducer: () => ({ error: 'exists' }) }],
     ['an Array', { seed: null, state: { a: 1 }, reducer: () => [1] }],
     ['an object without any field of the state', { ...bank, reducer: () => ({ error: 'exists' }) }],
+    ['null', { seed: 0, state: 100, reducer: () => null }],
+    ['an Object', { seed: 0, state: 100, reducer: () => ({ error: 'overdrawn' }) }],
+    ['an Array', { seed: 0, state: 0, reducer: () => [1] }],
+    ['an Either', { seed: 0, state: 100, reducer: () => either.left('overdrawn') }],
+    ['an Either', { seed: 'idle', state: 'idle', reducer: () => either.right('busy') }],
+    ['an Either', { seed: {}, state: {}, reducer: () => either.left('exists') }],
+    ['an Either', { seed: { _tag: 'Open' }, state: { _tag: 'Open', bids: [1] }, reducer: () => either.left('too low') }],
+    ['an object without any field of the state', { seed: {}, state: { ann: 5 }, reducer: () => ({ error: 'negative' }) }],
+    [withoutSpread, { seed: { users: [], visits: 0 }, state: { users: ['ann'], visits: 0 }, reducer: () => ({ visits: 1 }) }],
+    [withoutSpread, { seed: { type: 'A', n: 0 }, state: { type: 'A', n: 1 }, reducer: () => ({ type: 'A' }) }],
     ['a part of its draft', { ...bank, reducer: ({ accounts }: Bank) => accounts.ann }],
     ['a part of its draft', { seed: {}, state: bank.state.accounts, reducer: ({ ann }: Bank['accounts']) => ann }],
     ['a part of its draft', { seed: [], state: [[1]], reducer: ([first]: unknown[]) => first }],
@@ -75,13 +88,29 @@ describe('a command fails if its reducer returns', () => {
     expect(inStore({ seed: state, state, reducer: ({ row }: typeof state) => row })).toEqual(refusalOf('a part of its draft'))
   })
 
+  it('a slice with its table, but without another field', () => {
+    const initial = { rows: table(), count: 0 }
+    const root = new RootReducer({ one: sliceOf({ seed: initial, reducer: ({ rows }: typeof initial) => ({ rows }) }) })
+    const state = { one: { ...(root.initial['one'] as object), count: 1 } }
+    expect(root.reduce(state, { type: 'one/run' }, 1).problem).toEqual(refusalOf(withoutSpread))
+  })
+
   it('a value beside a change of its draft', () => {
     expect(endsOf({ seed: [], state: [], reducer: (list: number[]) => list.push(1) })).toEqual(twice(refusalOf('a number')))
   })
 })
 
-it('a next state may share its fields only with the former state', () => {
-  expect(endsOf({ seed: { a: 0 }, state: { b: 1 }, reducer: () => ({ b: 2 }) })).toEqual(twice({ b: 2 }))
+it.each<[string, unknown, unknown, unknown]>([
+  ['share its fields only with the former state', { a: 0 }, { b: 1 }, { b: 2 }],
+  ['be an Either, as its seed is', either.right(0), either.right(1), either.left('broken')],
+  ['be a dictionary with other keys', {}, { ann: 5 }, { ben: 7 }],
+  ['be the first entry of a dictionary', {}, {}, { ann: 'text' }],
+  ['lack a field that is as in the seed', { users: [], visits: 0 }, { users: [], visits: 1 }, { visits: 2 }],
+  ['be another case of a union', { kind: 'A', n: 0 }, { kind: 'A', n: 1 }, { kind: 'B' }],
+  ['be empty', { user: null }, { user: 'ann' }, {}],
+  ['be null, if only the state is a number', null, 5, null],
+])('a next state may %s', (_, seed, state, next) => {
+  expect(endsOf({ seed, state, reducer: () => next })).toEqual(twice(next))
 })
 
 describe('only the leader judges', () => {
@@ -113,6 +142,8 @@ describe('only the leader judges', () => {
 
 describe('of a hundred ordinary reducers', () => {
   const refused: Record<string, string> = {
+    'Redux, a request: fail': withoutSpread,
+    'Redux, a user or a guest: login': withoutSpread,
     'Redux, a user or a guest: logout': 'null',
     'scan, a linked stack: pop': 'a part of its draft',
     'XState, a nested initial value: leave': 'a string',
@@ -120,7 +151,7 @@ describe('of a hundred ordinary reducers', () => {
   }
   const byImmer = ({ state, reducer, command }: Case): unknown => produce(state, (draft) => reducer(draft, command) as never)
 
-  it('all but four give the state that immer gives', () => {
+  it('all but six give the state that immer gives', () => {
     const expected = (one: Case & { name: string }) => (one.name in refused ? refusalOf(refused[one.name]!) : byImmer(one))
     expect(ordinaryReducers).toHaveLength(100)
     expect(ordinaryReducers.map((one) => [one.name, endsOf(one)])).toEqual(ordinaryReducers.map((one) => [one.name, twice(expected(one))]))

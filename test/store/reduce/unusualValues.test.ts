@@ -12,7 +12,7 @@ const odd = slice({
   name: 'odd',
   initial,
   reducers: (reducer) => ({
-    named: reducer(t.string, (draft, id) => void ((draft.users[id] ??= {}).name = id)),
+    named: reducer(t.string, (draft, id) => void ((draft.users[id.toLowerCase()] ??= {}).name = id)),
     emptied: reducer(t.null, (draft) => void (draft.users = Object.create(null) as typeof initial.users)),
   }),
 })
@@ -32,8 +32,8 @@ it.each<[string, (sum: number) => unknown]>([
   expect(values).toEqual([0, 1, 2].map(make))
 })
 
-it('a reducer that looks up the id __proto__ leaves the prototype of all objects as it was', () => {
-  const { problem } = rootReducer.reduce(rootReducer.initial, odd.named('__proto__'), 1)
+it('a reducer that computes the id __proto__ leaves the prototype of all objects as it was', () => {
+  const { problem } = rootReducer.reduce(rootReducer.initial, odd.named('__PROTO__'), 1)
   const isPolluted = 'name' in {}
   Reflect.deleteProperty(Object.prototype, 'name')
   expect([isPolluted, problem]).toEqual([false, expect.stringContaining('wrote to a prototype')])

@@ -107,6 +107,29 @@ describe('a row with a null and too many entries', () => {
   })
 })
 
+describe('a row with arrays in two fields of one index', () => {
+  const initial = table<{ labels: unknown; people: unknown }>().index('board', ['labels', 'people'])
+  const row = { labels: ['bug'], people: ['ann'] }
+  const issues = slice({
+    name: 'issues',
+    initial,
+    reducers: (reducer) => ({
+      put: reducer(z.custom<typeof row | { labels: string[]; people: string }>(), (draft, given) => draft.set('a', given)),
+      replaced: reducer(z.null(), () => tableFrom({ a: row }) as never),
+    }),
+  })
+  const root = new RootReducer({ issues })
+  const problemOf = (command: { type: string }, logFormat = newestRules.logFormat) =>
+    root.reduce(root.initial, command, 1, { ...newestRules, logFormat }).problem
+
+  it.each([issues.put(row), issues.replaced(null)])('is refused in a new command $type, and not in one of a former format', (command) => {
+    expect(problemOf(command)).toBe(
+      'The index board takes an array in only one field, and a row has one in labels and people: make an index for each.',
+    )
+    expect([problemOf(command, 3), problemOf(issues.put({ ...row, people: '[ann]' }))]).toEqual([null, null])
+  })
+})
+
 it('a selection stays equal when a skipped row between its rows changes', () => {
   const many = Object.fromEntries(['a', 'b', 'c', 'd', 'e', 'f'].map((team) => [team, { team, until: 1 }]))
   const select = (skipped: object) =>

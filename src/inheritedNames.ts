@@ -1,0 +1,160 @@
+import { isDraft } from 'immer'
+import { classOf } from './options/kind.js'
+import { decodeUtf8 } from './platform.js'
+import { unfrozenCopy } from './records.js'
+
+/*
+ * Each object inherits names such as `constructor`. So `accounts[to] ?? 0` finds a function if a user chooses that
+ * name, and a write to `accounts.__proto__` stores nothing. While a reducer runs a command that holds such a name, the
+ * records of its state do not inherit that name. Other commands run on the bare draft.
+ */
+
+type Fields = Record<PropertyKey, unknown>
+
+/** Gives a reducer a value whose records do not inherit the names of its command. */
+export type Guard = <T>(value: T) => T
+
+const inherited: ReadonlySet<unknown> = /* @__PURE__ */ new Set(Object.getOwnPropertyNames(Object.prototype))
+const mention = /* @__PURE__ */ new RegExp([...inherited].join('|'))
+
+/** True for a name that each object inherits. */
+export const isInherited = (name: unknown): boolean => inherited.has(name)
+
+/** False if an encoded command surely holds no such name. */
+export const mentionsInherited = (command: Uint8Array): boolean => mention.test(decodeUtf8(command))
+
+/** Runs a reducer on a draft whose records do not inherit the names that `command` holds, as a text or as a key. */
+export const withOwnKeys = (command: unknown, draft: unknown, reduce: (draft: unknown, guard: Guard) => unknown): unknown => {
+  const names = new Set<unknown>()
+  for (const value of everyPartOf(command)) {
+    if (isInherited(value)) names.add(value)
+    if (isRecord(value)) for (const key of Object.keys(value)) if (isInherited(key)) names.add(key)
+  }
+  if (names.size === 0) return reduce(draft, (value) => value)
+  const run = new GuardedRun(names)
+  try {
+    run.adopt(command)
+    return run.finish(reduce(run.guard(draft), run.guard))
+  } finally {
+    run.end()
+  }
+}
+
+/**
+ * What the reducer reads from the state stands behind a proxy. What it brings itself keeps its identity, because the
+ * reducer may go on using its variable. Such a record gets another prototype until the run ends.
+ */
+class GuardedRun {
+  readonly #proxies = new Map<unknown, object>()
+  readonly #originals = new Map<unknown, object>()
+  readonly #adopted = new Set<unknown>()
+  /** Stands in for `Object.prototype`. Libraries ask it for its `constructor`, so it hides a name only from its heirs. */
+  readonly #prototype: object = new Proxy<Fields>(Object.prototype as Fields, {
+    get: (target, key, heir): unknown => (heir !== this.#prototype && this.names.has(key) ? undefined : Reflect.get(target, key, heir)),
+    has: (target, key) => !this.names.has(key) && key in target,
+    set: (target, key, value, heir) => Reflect.set(target, this.#checked(key), value, heir),
+  })
+
+  constructor(private readonly names: Set<unknown>) {}
+
+  readonly guard: Guard = <T>(value: T): T => {
+    if (!(isContainer(value) || isCollection(value)) || this.#adopted.has(value) || this.#originals.has(value)) return value
+    const proxy = this.#proxies.get(value) ?? this.#proxyOf(value as Fields)
+    this.#proxies.set(value, proxy)
+    this.#originals.set(proxy, value)
+    return proxy as T
+  }
+
+  /** Takes a value from the reducer. Returns what the state gets for it. */
+  adopt(given: unknown): unknown {
+    if (this.#originals.has(given)) return this.#originals.get(given)
+    const value = Object.isFrozen(given) ? this.#unguarded(given) : given
+    for (const part of everyPartOf(value, (one) => this.#proxies.has(one) || this.#originals.has(one) || isDraft(one))) {
+      if (isRecord(part) && Object.getPrototypeOf(part) === Object.prototype) Reflect.setPrototypeOf(part, this.#prototype)
+      if (typeof part === 'object') this.#adopted.add(part)
+    }
+    return value
+  }
+
+  /** No proxy may stay in the state. */
+  finish(returned: unknown): unknown {
+    const seen = new Map<unknown, unknown>()
+    for (const value of this.#adopted) this.#unguarded(value, seen)
+    return this.#unguarded(returned, seen)
+  }
+
+  end(): void {
+    this.names.clear()
+    for (const value of this.#adopted)
+      if (isRecord(value) && Object.getPrototypeOf(value) === this.#prototype) Reflect.setPrototypeOf(value, Object.prototype)
+  }
+
+  /** A proxy of a frozen object must give its very parts, so it stands before a copy. */
+  #proxyOf(value: Fields): object {
+    const isHidden = (key: PropertyKey): boolean => this.names.has(key) && isRecord(value) && !Object.hasOwn(value, key)
+    return new Proxy(Object.isFrozen(value) && isContainer(value) ? unfrozenCopy(value) : value, {
+      get: (target, key): unknown => {
+        if (isHidden(key)) return undefined
+        const part = value[key]
+        if (typeof part === 'function') return isCollection(value) && key !== 'constructor' ? this.#method(value, part as Method) : part
+        return typeof key === 'symbol' || Object.isFrozen(target) ? part : this.guard(part)
+      },
+      has: (_, key) => !isHidden(key) && key in value,
+      set: (_, key, part) => Reflect.set(value, this.#checked(key), this.adopt(part)),
+      deleteProperty: (_, key) => Reflect.deleteProperty(value, key),
+    })
+  }
+
+  /** A table or a `Map` gives its rows as results, and to callbacks. */
+  #method(collection: object, method: Method): Method {
+    const inward = (given: unknown): unknown =>
+      typeof given === 'function' ? (...parts: unknown[]): unknown => (given as Method)(...parts.map(this.guard)) : this.adopt(given)
+    return (...args) => this.guard(method.apply(collection, args.map(inward)))
+  }
+
+  #checked(key: string | symbol): string | symbol {
+    if (key === '__proto__' && this.names.has(key))
+      throw new TypeError('A record cannot have the key __proto__: refuse that name, or give each key a prefix.')
+    return key
+  }
+
+  /** The value with the originals in the places of proxies. It is changed in place, unless it is frozen. */
+  #unguarded(value: unknown, seen = new Map<unknown, unknown>()): unknown {
+    if (this.#originals.has(value)) return this.#originals.get(value)
+    if (!isContainer(value) || isDraft(value) || this.#proxies.has(value)) return value
+    if (seen.has(value)) return seen.get(value)
+    seen.set(value, value)
+    let result = value
+    for (const [key, part] of Object.entries(value)) {
+      const original = this.#unguarded(part, seen)
+      if (Object.is(original, part)) continue
+      if (Object.isFrozen(result)) seen.set(value, (result = unfrozenCopy(value)))
+      result[key] = original
+    }
+    return result
+  }
+}
+
+type Method = (...args: unknown[]) => unknown
+
+/** A value and all that it holds, without what `isSkipped` names. */
+const everyPartOf = (value: unknown, isSkipped: (part: unknown) => boolean = () => false): ReadonlySet<unknown> => {
+  const parts = new Set([value].filter((part) => !isSkipped(part)))
+  for (const parent of parts) for (const part of partsOf(parent)) if (!isSkipped(part)) parts.add(part)
+  return parts
+}
+
+const partsOf = (value: unknown): Iterable<unknown> => {
+  if (value instanceof Map || value instanceof Set) return value
+  return isContainer(value) ? Object.values(value) : []
+}
+
+/** True for what a literal makes, in any realm. */
+const isRecord = (value: unknown): value is Fields =>
+  classOf(value) === 'Object' && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !isCollection(value)
+
+const isContainer = (value: unknown): value is Fields => Array.isArray(value) || isRecord(value)
+
+/** True for a table, a `Map`, a `Set`, and their iterators. */
+const isCollection = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value) && Symbol.iterator in value
