@@ -13,6 +13,6 @@ RUN npm install /package/*.tgz rxjs@7 zod@4 && rm -r /package && install --direc
 COPY examples/app/app.mjs .
 USER node
 VOLUME /data /archive
-EXPOSE 3000 7501
+EXPOSE 3000 7501 9464
 # The heap is six times the maxStateBytes of app.mjs.
 CMD ["node", "--max-old-space-size=384", "app.mjs"]

@@ -33,13 +33,16 @@ const answer = async ({ method }) => {
 }
 
 const server = createServer(async (req, res) => {
-  if (store.handle(req, res)) return // /livez, /readyz and /metrics
+  if (store.handle(req, res)) return // /livez and /readyz
   const [status, text] = await answer(req).then(
     (count) => [200, count],
     (error) => [error.mayRepeat ? 503 : 500, error.message], // 500: the outcome may be unknown, and a repeat could count twice
   )
   res.writeHead(status, server.listening ? {} : { connection: 'close' }).end(`${text}\n`)
 }).listen(3000)
+
+// The metrics, and why a replica is not ready. They need no login, so visitors must not reach this port.
+createServer(store.handleOperators).listen(9464)
 
 // The requests in flight get six seconds for their answers. Then a leader hands over.
 const stop = () => {

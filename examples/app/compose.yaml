@@ -22,17 +22,17 @@ services:
   n1:
     <<: *replica
     environment: { <<: *environment, ID: n1 }
-    ports: ['127.0.0.1:3001:3000']
+    ports: ['127.0.0.1:3001:3000', '127.0.0.1:9461:9464']
     volumes: ['n1:/data', 'archive:/archive']
   n2:
     <<: *replica
     environment: { <<: *environment, ID: n2 }
-    ports: ['127.0.0.1:3002:3000']
+    ports: ['127.0.0.1:3002:3000', '127.0.0.1:9462:9464']
     volumes: ['n2:/data', 'archive:/archive']
   n3:
     <<: *replica
     environment: { <<: *environment, ID: n3 }
-    ports: ['127.0.0.1:3003:3000']
+    ports: ['127.0.0.1:3003:3000', '127.0.0.1:9463:9464']
     volumes: ['n3:/data', 'archive:/archive']
 
 volumes: { n1: {}, n2: {}, n3: {}, archive: {} }

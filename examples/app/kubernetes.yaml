@@ -13,6 +13,7 @@ spec:
   selector: { app: app }
   ports:
     - { name: peers, port: 7501 }
+    - { name: metrics, port: 9464 } # for Prometheus, which must also see a replica that is not ready
 ---
 apiVersion: v1
 kind: Service
@@ -79,6 +80,7 @@ spec:
           ports:
             - { name: http, containerPort: 3000 }
             - { name: peers, containerPort: 7501 }
+            - { name: metrics, containerPort: 9464 }
           startupProbe: # ten minutes to read the disk
             httpGet: { path: /livez, port: http }
             periodSeconds: 2

@@ -19,7 +19,7 @@ class PollModule {}
 // Without this option, a shutdown waits for each reader of /poll/live.
 const app = await NestFactory.create(PollModule, { forceCloseConnections: true })
 const store = app.get<PollStore>(pollStore.provide)
-app.use(store.handle) // /livez, /readyz and /metrics
+app.use(store.handle) // /livez and /readyz
 store.stopped$.subscribe(({ _tag }) => _tag === 'Closed' || process.exit(1)) // it has failed, and has logged why
 app.enableShutdownHooks() // SIGTERM closes the store
 await app.listen(process.env['PORT'] ?? 3000)

@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage } from 'node:http'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { connect } from '@nats-io/transport-node'
@@ -32,11 +32,14 @@ server.stopped$.subscribe(() => setImmediate(() => process.exit(1)))
 const resultOf = async (request: IncomingMessage): Promise<unknown> =>
   request.method === 'PUT' ? server.propose({ name: request.url!, note: await text(request) }).result() : server.readValue().result()
 
-createServer((request, response) => {
-  if (server.handle(request, response)) return
+const serve = (request: IncomingMessage, response: ServerResponse): void => {
   if (request.url === '/backup') return void pipeline(server.backup(), response).catch(console.error)
   resultOf(request).then(
     (result) => response.end(JSON.stringify(result)),
     (error: unknown) => response.writeHead(503).end(String(error)),
   )
-}).listen(Number(PORT), '127.0.0.1', () => console.log(`${ID} serves at port ${PORT}.`))
+}
+
+// This port has the backup and the metrics, and no login. So visitors must not reach it.
+const http = createServer((request, response) => server.handleOperators(request, response, () => serve(request, response)))
+http.listen(Number(PORT), '127.0.0.1', () => console.log(`${ID} serves at port ${PORT}.`))

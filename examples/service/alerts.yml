@@ -34,7 +34,7 @@ groups:
         expr: rxraft_ready == 0
         for: 5m
         annotations:
-          summary: '{{ $labels.instance }} serves no read promptly, or waits for its vote. Its /readyz says which.'
+          summary: '{{ $labels.instance }} serves no read promptly, or waits for its vote. Its log says which, and so does /readyz beside its /metrics.'
       - alert: NoCommits
         expr: max by (job) (rxraft_condition{condition="NoCommits"}) == 1
         for: 30s

@@ -13,9 +13,9 @@ import type { Settings } from './settings.ts'
 import { userOf } from './users.ts'
 import { version2 } from './version2.ts'
 
-/** One replica: the store, and one port for the probes, the API, the page and its WebSocket. */
+/** One replica: the store, a port for the probes, the API, the page and its WebSocket, and one for the metrics. */
 export const runReplica = async (settings: Settings, release = settings.VERSION === '1' ? app : version2): Promise<void> => {
-  const { ID, PEERS, SECRET, DATA, HOST, PORT, ORIGINS, MAIL_URL } = settings
+  const { ID, PEERS, SECRET, DATA, HOST, PORT, METRICS_HOST, ORIGINS, MAIL_URL } = settings
   const files = await pageFiles(settings, release.version ?? 1)
   const store = await openStore({ ...release, id: ID, peers: PEERS, secret: SECRET, data: DATA })
   const routes = routesOf(store)
@@ -26,7 +26,7 @@ export const runReplica = async (settings: Settings, release = settings.VERSION 
 
   const server = createServer({ requestTimeout: timeLimitMs, connectionsCheckingInterval: 1_000 }, (request, response) => {
     if (!server.listening) response.setHeader('connection', 'close')
-    if (store.handle(request, response)) return // /livez, /readyz and /metrics
+    if (store.handle(request, response)) return // /livez and /readyz
     const [path = ''] = (request.url ?? '').split('?')
     // A visitor gets the page of the active version, however long the next one is held up.
     const file = files.get(path === '/main.js' ? `/v${store.getVersion() ?? 1}.js` : path)
@@ -34,6 +34,8 @@ export const runReplica = async (settings: Settings, release = settings.VERSION 
     else response.setHeader('content-type', `${file.type}; charset=utf-8`).end(file.text)
   })
   await once(server.listen(PORT, HOST), 'listening')
+  // The metrics tell how many seats are paid, so visitors must not reach them.
+  await once(createServer(store.handleOperators).listen(PORT + 200, METRICS_HOST), 'listening')
 
   const hostNames = ORIGINS.map((origin) => new URL(origin).hostname)
   const pages = serveStore(store, {

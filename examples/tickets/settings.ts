@@ -5,6 +5,7 @@ const schema = z.object({
   PAGE: z.string().default('page'),
   HOST: z.string().default('127.0.0.1'),
   PORT: z.coerce.number().int().min(1).max(65_000).default(8081),
+  METRICS_HOST: z.string().default('127.0.0.1'),
   ID: z.string().default('n1'),
   PEERS: z.string().optional(),
   SECRET: z.string().optional(),

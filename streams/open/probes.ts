@@ -1,6 +1,6 @@
-import { firstValueFrom } from 'rxjs'
+import { firstValueFrom, identity } from 'rxjs'
 import { conditionTags } from '../../src/raft/conditions.js'
-import type { ReportBug } from '../base/http/bugs.js'
+import { bugReporter } from '../base/http/bugs.js'
 import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metrics/metricFamilies.js'
 import { prometheusText, prometheusType } from '../raft/server/metrics/prometheusText.js'
 import { processText } from '../recorder/processMetrics.js'
@@ -18,15 +18,24 @@ type Response = {
   end(body: string): unknown
 }
 
-/** Probes and metrics for the HTTP server of the application. */
+/** Probes for the HTTP server of the application, and metrics for a port that only its operators reach. */
 export interface Probes {
   /** Its metrics in Prometheus' text format (docs/metrics.md), without those of the process. */
   metrics(): Promise<string>
   /**
-   * Answers `GET /livez`, `/readyz` and `/metrics`, and returns true. For any other request it calls `next`, and
-   * returns false. So it is a middleware for Express too. A probe that fails answers 500, and never throws.
+   * Answers `GET /livez` and `/readyz` with `isLive` and `isReady`, and returns true. Anybody may see that. For any
+   * other request it calls `next`, and returns false. So it is a middleware for Express too. It never throws.
    */
   readonly handle: (request: Request, response: Response, next?: () => void) => boolean
+  /**
+   * Answers `GET /metrics`, and both probes with the whole health. These tell the addresses of peers and how often each
+   * command runs, and need no login. So serve them at a port of their own, which visitors cannot reach. Any other
+   * request gets a 404, unless there is a `next`.
+   *
+   * @example
+   * createServer(store.handleOperators).listen(9464)
+   */
+  readonly handleOperators: (request: Request, response: Response, next?: () => void) => void
 }
 
 /** The metrics of a store's size. */
@@ -62,9 +71,12 @@ export const probesOf = (
   health: () => ReplicaHealth,
   raft: Pick<Raft, 'metrics$'>,
   families: () => ReadonlyArray<MetricFamily>,
-  reportBug: ReportBug,
+  warn: (message: string) => void,
 ): Probes => {
+  const reportBug = bugReporter(warn)
+  let isAdviceDue = true
   const metrics = async (): Promise<string> => {
+    isAdviceDue = false
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
     const now = health()
     const { isReady, voters, failureTolerance } = now
@@ -78,31 +90,56 @@ export const probesOf = (
       ...families(),
     ])
   }
-  const handle: Probes['handle'] = ({ method, url = '' }, response, next) => {
-    const send = (status: number, type: string, body: string): void => {
-      if (response.headersSent) return
-      response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' })
-      response.end(body)
-    }
-    const path = method === 'GET' || method === 'HEAD' ? url.split('?', 1)[0] : null
-    if (path !== '/metrics' && path !== '/livez' && path !== '/readyz') {
-      next?.()
-      return false
-    }
-    const answer = async (): Promise<void> => {
-      if (path === '/metrics') send(200, prometheusType, (await metrics()) + processText())
-      else {
-        const now = health()
-        send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
-      }
-    }
-    const fail = (error: unknown): void => {
+  const probe = (path: Probe, body: (now: ReplicaHealth) => object): Answer => {
+    const now = health()
+    return [(path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(body(now))}\n`]
+  }
+  const respond = (response: Response, answer: () => Answer | Promise<Answer>): void => {
+    const fail = (error: unknown): Answer => {
       reportBug(error)
-      send(500, 'text/plain', 'The replica could not answer, and its log says why.\n')
+      return [500, 'text/plain', 'The replica could not answer, and its log says why.\n']
     }
     // The response itself may be broken, and an unhandled rejection would end the application.
-    answer().catch(fail).catch(reportBug)
-    return true
+    Promise.try(answer)
+      .catch(fail)
+      .then((given) => send(response, given))
+      .catch(reportBug)
   }
-  return { metrics, handle }
+  return {
+    metrics,
+    handle: (request, response, next) => {
+      const path = pathOf(request)
+      if (path === '/metrics' && isAdviceDue) {
+        isAdviceDue = false
+        warn(metricsAdvice)
+      }
+      if (isProbe(path)) respond(response, () => probe(path, ({ isLive, isReady }) => ({ isLive, isReady })))
+      else next?.()
+      return isProbe(path)
+    },
+    handleOperators: (request, response, next) => {
+      const path = pathOf(request)
+      if (isProbe(path)) respond(response, () => probe(path, identity))
+      else if (path === '/metrics') respond(response, async () => [200, prometheusType, (await metrics()) + processText()])
+      else if (next === undefined) respond(response, () => [404, 'text/plain', 'Ask for /metrics, /livez or /readyz.\n'])
+      else next()
+    },
+  }
+}
+
+type Answer = readonly [status: number, type: string, body: string]
+type Probe = '/livez' | '/readyz'
+
+const metricsAdvice =
+  '`handle` does not serve /metrics, because visitors reach it. For Prometheus, add `createServer(replica.handleOperators).listen(9464)`.'
+
+const isProbe = (path: string | undefined): path is Probe => path === '/livez' || path === '/readyz'
+
+const pathOf = ({ method, url = '' }: Request): string | undefined =>
+  method === 'GET' || method === 'HEAD' ? url.split('?', 1)[0] : undefined
+
+const send = (response: Response, [status, type, body]: Answer): void => {
+  if (response.headersSent) return
+  response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' })
+  response.end(body)
 }

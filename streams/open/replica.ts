@@ -3,7 +3,6 @@ import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
 import { BrandedError } from '../../src/brandedError.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
-import { bugReporter } from '../base/http/bugs.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
@@ -43,7 +42,7 @@ export interface Replica extends Probes {
   readonly event$: IterableObservable<ReplicaEvent>
   /**
    * Returns the replica's current health. It may quote the errors of your code, and so the data of your users.
-   * `/readyz` reports it without those errors.
+   * `handleOperators` reports it without those errors.
    */
   health(): ReplicaHealth
   /**
@@ -103,7 +102,7 @@ export const openReplica = async <S extends Startable, Internals>(site: Site, se
     backups.family(),
     ...parts.flatMap((part) => part.families?.(server, internals) ?? []),
   ]
-  const probes = probesOf(() => openHealthOf(site.id, health()), raft, families, bugReporter(site.events.notice))
+  const probes = probesOf(() => openHealthOf(site.id, health()), raft, families, site.events.notice)
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
   attachParts(site, service)

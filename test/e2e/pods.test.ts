@@ -74,7 +74,7 @@ it.concurrent(
   'the pods of examples/app need one command',
   async () => {
     const set = new StatefulSet('examples/app', rootWithSecret('app'))
-    const ask = (n: number, path: string, method = 'GET') => set.ask(n, { path, port: 'http' }, { method })
+    const ask = (n: number, path: string, method = 'GET') => set.ask(n, { path, port: path === '/' ? 'http' : 'metrics' }, { method })
     expect(await lifeOf(set, ask, () => ask(0, '/', 'POST'), '/')).toEqual(['1', '1', '1', '1'])
     await Promise.any([...set.pods.values()].map(({ running }) => running.says(/reports: 1/)))
     await set.scale(0)

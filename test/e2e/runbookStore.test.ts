@@ -65,7 +65,7 @@ const untilReady = (one: Machine): Promise<string> =>
 
 /** The backups that the replicas have counted. */
 const backups = async (): Promise<number> => {
-  const pages = await onEach(async (one) => (await fetch(urlOf(one, '/metrics'))).text())
+  const pages = await onEach(async (one) => (await fetch(`http://127.0.0.1:${one.metricsPort}/metrics`)).text())
   return pages.reduce((sum, page) => sum + Number(/^rxraft_backups_total (\d+)$/m.exec(page)![1]), 0)
 }
 
@@ -82,7 +82,10 @@ it('compiles the programs', async () => {
 it('sets up three replicas', async () => {
   await onEach(async (one, i) => {
     const server = block(frameworks[i]!).replace('3000', String(one.appPort))
-    one.write('/srv/app/server.js', await bundled({ ...store, 'server.ts': server }))
+    one.write(
+      '/srv/app/server.js',
+      await bundled({ ...store, 'store.ts': store['store.ts'].replace('9464', String(one.metricsPort)), 'server.ts': server }),
+    )
     one.write('/srv/app/package.json', '{ "type": "module" }')
     await one.run(setUp(1))
     one.write('/etc/app.env', one.local(settingsOf(one)))

@@ -92,7 +92,7 @@ it('holds expire, a failure and a kill repeat a mail under its key, and a deploy
   first.response.writeHead(500).end()
   await replicas.get(first.from)!.says(/"confirm".* failed: The mail service/)
   const { from: killed } = await mailOf(repeated, 1)
-  expect(await (await get(first.from, '/metrics')).text()).toContain('rxraft_due_runs_total{name="confirm",end="Failed"} 1')
+  expect(await (await get(first.from + 200, '/metrics')).text()).toContain('rxraft_due_runs_total{name="confirm",end="Failed"} 1')
   expect(await post('/bookings', { id: randomUUID(), show: 'rush', seat: 1 })).toMatchObject({ title: 'Rush', status: 'held' })
   await signal(killed, 'SIGKILL')
   ;(await mailOf(repeated, 2)).response.end()

@@ -43,7 +43,7 @@ const until = (isDone: () => boolean) => firstValueFrom(interval(5).pipe(filter(
 const probe = async (replica: Replica): Promise<unknown> => {
   await until(() => JSON.stringify(replica.health()).includes(key) && logged.join().includes(key))
   const get = (url: string) =>
-    new Promise<string>((end) => replica.handle({ method: 'GET', url }, { headersSent: false, writeHead: () => 0, end }))
+    new Promise<string>((end) => replica.handleOperators({ method: 'GET', url }, { headersSent: false, writeHead: () => 0, end }))
   const bodies = await Promise.all(['/readyz', '/livez', '/metrics'].map(get))
   for (const body of bodies) expect(body).not.toContain(key)
   return JSON.parse(bodies[0]!)

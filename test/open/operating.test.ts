@@ -113,9 +113,12 @@ describe('a backup', () => {
   }, 30_000)
 })
 
-it('a replica answers probes and metrics on the server of its application, also when it has stopped', async () => {
+it('a replica answers probes and metrics to its operators, also when it has stopped', async () => {
   const store = await open('n1', 'n1')
-  const server = createServer((request, response) => store.handle(request, response, () => response.end('ours'))).listen(0, '127.0.0.1')
+  const server = createServer((request, response) => store.handleOperators(request, response, () => response.end('ours'))).listen(
+    0,
+    '127.0.0.1',
+  )
   opened.push({ kill: () => server.close().closeAllConnections() })
   await once(server, 'listening')
   const get = (path: string, method = 'GET') => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, { method })

@@ -116,7 +116,7 @@ const exempt = [
   /Error$/, // The `ErrorOptions` of ECMAScript.
   /^directorySink\(\)|Transport\(\)\.send$|^diskState\(\)$/, // rxraft calls these, as it calls those that you write.
   /^immerStep\(\)|^membership\(\)/, // Values of the core.
-  /^openRaft\(\)\.handle$/, // A request of Node.
+  /^openRaft\(\)\.handle(Operators)?$/, // A request of Node.
 ]
 /** Each name in its first argument goes on to Node's TLS. */
 const isPassedOn = ({ path, place }: Taker): boolean => path === 'credentialFiles' && place === 0

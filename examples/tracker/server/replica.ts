@@ -33,19 +33,15 @@ const store = await openStore({
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
 const server = createServer((request, response) => {
-  const path = request.url?.split('?')[0] ?? ''
-  if (['/livez', '/readyz'].includes(path) && store.handle(request, response)) return
-  const file = files.get(unescape(path))
+  if (store.handle(request, response)) return // /livez and /readyz
+  const file = files.get(unescape(request.url?.split('?')[0] ?? ''))
   if (file === undefined) response.writeHead(404).end('There is no such file. `npm run build` makes the page.\n')
   else response.writeHead(200, { 'content-type': file.type }).end(file.body)
 })
 await once(server.listen(Number(PORT), HOST), 'listening')
 
 // The metrics tell how much each feature is used, so visitors must not reach them.
-const metrics = createServer((request, response) =>
-  store.handle(request, response, () => response.writeHead(404).end('Ask for /metrics.\n')),
-)
-await once(metrics.listen(Number(METRICS_PORT), METRICS_HOST), 'listening')
+await once(createServer(store.handleOperators).listen(Number(METRICS_PORT), METRICS_HOST), 'listening')
 
 const hostNames = origins.map((origin) => new URL(origin).hostname)
 const corsOrigins = origins.flatMap((origin) => [origin, origin.replace('//127.0.0.1:', '//localhost:')])

@@ -34,6 +34,11 @@ export class Machine {
     return this.site.portBase + 200 + Number(this.id.slice(1))
   }
 
+  /** The port that the pages call 9464. */
+  get metricsPort(): number {
+    return this.appPort + 10
+  }
+
   /** Writes a file that every user can read. */
   write(absolute: string, text: string): void {
     const file = this.path(absolute)

@@ -90,14 +90,14 @@ if (names[0] === 'replica') {
   const store = await openStore({ id, peers, data, archive, scheduler, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
   if (HOUR_MS !== undefined)
     store.schedule('sync', { everyMs: 1_000 }, () => (store.getState().note === 'hang' ? NEVER : EMPTY)).subscribe()
-  createServer((request, response) => void store.handle(request, response)).listen(Number(port), '127.0.0.1')
+  createServer(store.handleOperators).listen(Number(port), '127.0.0.1')
 } else if (names[0] === 'scan') {
   const [, id, peers, data = '', port] = names
   const stateMachine = scanMachine((_: string, note: string) => decodeURI(note), '')
   const server = await openRaft({ id, peers, data, electionTimeoutMs, stateMachine })
   createServer((request, response) => {
     const propose = (note: string): unknown => server.propose(note).subscribe({ complete: () => response.end() })
-    server.handle(request, response, () => void textIn(request).then(propose))
+    server.handleOperators(request, response, () => void textIn(request).then(propose))
   }).listen(Number(port), '127.0.0.1')
 } else {
   const failed = (name: string) => (error: unknown) => {

@@ -96,7 +96,7 @@ export const raftRows = (raft: Raft<unknown, unknown, never>): Table['rows'] => 
 })
 
 export const replicaRows = async (replica: Replica): Promise<Table['rows']> => {
-  const app = createServer((request, response) => replica.handle(request, response) || response.end())
+  const app = createServer((request, response) => replica.handle(request, response) || replica.handleOperators(request, response))
   await once(app.listen(0, '127.0.0.1'), 'listening')
   const { port } = app.address() as AddressInfo
   return {
@@ -105,7 +105,8 @@ export const replicaRows = async (replica: Replica): Promise<Table['rows']> => {
     metrics: () => replica.metrics(),
     backup: () => replica.backup(lasting).toArray(),
     'backup given up': () => replica.backup().destroy(),
-    ...Object.fromEntries(['/livez', '/readyz', '/metrics'].map((path) => [`handle ${path}`, () => send(port, 'GET', path)])),
+    ...Object.fromEntries(['/livez', '/readyz'].map((path) => [`handle ${path}`, () => send(port, 'GET', path)])),
+    ...Object.fromEntries(['/metrics', '/other'].map((path) => [`handleOperators ${path}`, () => send(port, 'GET', path)])),
   }
 }
 

@@ -1,16 +1,14 @@
 import { equal } from 'node:assert/strict'
 import { rmSync } from 'node:fs'
-import { ids, lines, start, stop, until } from './replicas.mjs'
+import { ids, lines, start, status, stop, until } from './replicas.mjs'
 
 /* Three processes of the tutorial's likes.mjs. */
 
 const portOf = (id) => Number(process.argv[2]) + 100 + ids.indexOf(id)
-const run = (id) => start('likes.mjs', id, { PORT: String(portOf(id)), SECRET: 'a secret that has 32 characters.' })
+const run = (id) => start('likes.mjs', id, { PORT: String(portOf(id)) })
 const ask = async (id, path, method = 'GET') => (await fetch(`http://127.0.0.1:${portOf(id)}${path}`, { method })).text()
 const whole = () =>
-  until('one replica may fail', async () =>
-    (await Promise.all(ids.map((id) => ask(id, '/metrics')))).every((text) => /^rxraft_failure_tolerance 1$/m.test(text)),
-  )
+  until('one replica may fail', async () => (await status()).servers.every(({ failureTolerance }) => failureTolerance === 1))
 const reporter = async (sum) =>
   (await until(`a report of ${sum}`, () => lines.find((line) => line.endsWith(` reports ${sum}`)))).split(' ')[0]
 

@@ -1,5 +1,5 @@
-import { deepEqual, equal, match } from 'node:assert/strict'
-import { ids, lines, start, stop, until } from './replicas.mjs'
+import { deepEqual, equal } from 'node:assert/strict'
+import { ids, lines, start, status, stop, until } from './replicas.mjs'
 
 /* Uses three processes of the ledger of docs/nestjs.md, and kills their leader. */
 
@@ -23,12 +23,12 @@ const firstEvent = async (id, after) => {
 
 for (const id of ids) start('dist/main.js', id, { PORT: String(portOf(id)) })
 for (const id of ids) await until(`${id} is ready`, async () => (await ask(id, '/readyz')).ok)
-match(await (await ask('n1', '/metrics')).text(), /rxraft_ready/)
+equal((await ask('n1', '/metrics')).status, 404)
 equal((await post('n1', { key: 7 })).status, 400)
 await book('n2', 'a')
 await until('a report', () => lines.some((line) => line.includes(': 5 cents')))
 
-const leader = await until('a leader', async () => (await (await ask('n1', '/readyz')).json()).leader)
+const leader = await until('a leader', async () => (await status()).leader)
 const [one, other] = ids.filter((id) => id !== leader)
 const state = await firstEvent(leader)
 deepEqual([state.event, JSON.parse(state.data).cents], ['State', 5])

@@ -1,12 +1,14 @@
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
+import { promisify } from 'node:util'
 
 /* Processes of a program that calls `openStore`. The argument is the first of three free ports. */
 
 const port = Number(process.argv[2])
 export const ids = ['n1', 'n2', 'n3']
 const PEERS = ids.map((id, i) => `${id}=127.0.0.1:${port + i}`).join()
+const SECRET = 'a secret that has 32 characters.'
 const running = new Map()
 process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')))
 
@@ -15,7 +17,7 @@ export const lines = []
 let errors = ''
 
 export const start = (file, ID, env = {}) => {
-  const child = spawn(process.execPath, [file], { env: { ...process.env, ID, PEERS, ...env } })
+  const child = spawn(process.execPath, [file], { env: { ...process.env, ID, PEERS, SECRET, ...env } })
   let rest = ''
   child.stdout.on('data', (text) => {
     const all = (rest + text).split('\n')
@@ -41,4 +43,11 @@ export const until = async (what, look) => {
     if (found) return found
   }
   throw new Error(`Not within a minute: ${what}\n${lines.join('\n')}\n${errors}`)
+}
+
+/** What `rxraft status` says. */
+export const status = async () => {
+  const args = ['node_modules/rxraft/bin/rxraft.js', 'status', '--json', '--replicas', PEERS]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, RXRAFT_SECRET: SECRET } })
+  return JSON.parse(stdout)
 }

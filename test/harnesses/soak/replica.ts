@@ -60,7 +60,7 @@ const answer = async (request: IncomingMessage, response: ServerResponse): Promi
 }
 
 http.on('request', (request, response) => {
-  if (!replica.handle(request, response)) answer(request, response).catch(() => response.writeHead(503).end())
+  replica.handleOperators(request, response, () => void answer(request, response).catch(() => response.writeHead(503).end()))
 })
 http.listen(Number(port), '127.0.0.1')
 

@@ -127,7 +127,7 @@ export class Site {
   }
 
   private health({ origin }: Replica): Promise<ReplicaHealth | null> {
-    return fetch(`${origin}/readyz`)
+    return fetch(`http://127.0.0.1:${Number(new URL(origin).port) + 200}/readyz`)
       .then((response) => response.json() as Promise<ReplicaHealth>)
       .catch(() => null)
   }
