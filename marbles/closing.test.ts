@@ -1,10 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
-import { AsyncSubject, BehaviorSubject, delay, ignoreElements, NEVER, noop, of, Subject, tap, timer } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, defer, delay, ignoreElements, NEVER, noop, of, Subject, tap, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { closing } from '../streams/raft/server/calls/closing.js'
+import { noHolding } from '../streams/raft/server/lead/holding.js'
 import { Conditions } from '../streams/raft/server/life/conditions.js'
 import { LeaderWork } from '../streams/raft/server/life/leaderWork.js'
-import { storeClosing } from '../streams/store/closing.js'
+import { type StoreClosing, storeClosing } from '../streams/store/closing.js'
 import { Runs } from '../streams/store/jobs/runs.js'
 import { follower, leader } from '../test/raft/servers.js'
 
@@ -38,16 +39,15 @@ describe('a server finishes the work (w), settles, hands over (h), lingers (l), 
       const clients = { proposals: calls, reads: calls, transfers: { transfer: stage('h', transferMs) } }
       const work = new LeaderWork()
       work.run(of(1), (_, closing$) => closing$.pipe(tap(() => begin('w')))).subscribe()
-      const observed = { work }
       const config = {
         conditions: new Conditions(),
-        observed,
         state$: { value: server },
         wiring: { linger: stage('l', 3) },
         tuning: { electionTimeoutMs },
         scheduler,
       }
-      return closing(config as never, { clients, lifecycle: { close: () => begin('s') } } as never).close
+      const leaver = { ...config, work, holding: noHolding }
+      return closing(config as never, { clients, leaver, lifecycle: { close: () => begin('s') } } as never).close
     })
   })
 })
@@ -61,17 +61,25 @@ describe('a store begins (c), lets runs end, stops its jobs (j), settles, closes
   ])('%s', (_, marbles, different) => {
     const { runMs, busyUntil, killAt } = { runMs: 4, busyUntil: 8, killAt: 99, ...different }
     expectStages(marbles, (begin, scheduler) => {
-      const drainMs = 6
-      const runs = new Runs(drainMs, scheduler)
+      const [runs, work, conditions, stopped$] = [new Runs(), new LeaderWork(), new Conditions(), new AsyncSubject()]
       timer(runMs).pipe(runs.counted(noop)).subscribe()
-      const stopped$ = new AsyncSubject()
-      const close = () => (begin('s'), timer(3).subscribe(stopped$), stopped$)
-      const raft = { role$: NEVER, leader$: of('n1'), stopped$, close, kill: noop }
-      const closer = storeClosing(
-        { drainMs, electionTimeoutMs, scheduler } as never,
+      const store = { drainMs: 6, runsEnded$: runs.ended$, commandsEnded$: defer(() => closer.commandsEnded$) }
+      const config = { conditions, state$: { value: follower() }, wiring: { store }, tuning: { electionTimeoutMs }, scheduler }
+      const idle = { counts: () => ({ pending: 0 }) }
+      const server = closing(
+        config as never,
+        {
+          clients: { proposals: idle, reads: idle },
+          leaver: { ...config, work, holding: noHolding },
+          lifecycle: { close: () => (begin('s'), timer(3).subscribe(stopped$)) },
+        } as never,
+      )
+      const raft = { leader$: of('n1'), stopped$, close: server.close, kill: noop }
+      const closer: StoreClosing = storeClosing(
+        { electionTimeoutMs, scheduler },
         { onClose: () => begin('c'), afterStop$: stopped$.pipe(delay(3), ignoreElements()) },
         {
-          replicated: { raft: raft as never, runs, work: new LeaderWork(), conditions: new Conditions() },
+          replicated: { raft: raft as never, work, conditions },
           jobs: { resign: () => begin('j') },
           commands: { isClosing$: new BehaviorSubject(false), isBusy: () => scheduler.now() < busyUntil },
         },

@@ -69,7 +69,7 @@ const expectRows = (rows: Rows, reports: Record<string, Partial<Fitness>> = {}, 
       shareReplay({ bufferSize: 1, refCount: true }),
     )
     const transfer$ = new Subject<string>()
-    const transfer = (to: string, drainsJobs: boolean) => (transfer$.next(drainsJobs ? 'j' : to.slice(1)), EMPTY)
+    const transfer = (to: string, isUrgent = false) => (transfer$.next(isUrgent ? to.slice(1) : 'j'), EMPTY)
     const fitnessOf = (id: string): Fitness => ({ ...fit, ...reports[id] })
     const stays$ = hot(rows.has, conditions).pipe(handingOver({ state$, milestone$: state$, fitnessOf, transfer, scheduler }))
     expectObservable(stays$, until).toBe(rows.stays ?? 'n', { n: false, y: true })

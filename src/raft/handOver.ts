@@ -49,8 +49,8 @@ export interface Situation {
 }
 
 export type HandOverDecision =
-  /** `drainsJobs`: the runs of jobs end first. That needs a leader that can still commit their results. */
-  | { readonly _tag: 'HandOver'; readonly to: NodeId; readonly drainsJobs: boolean }
+  /** `isUrgent`: the leader does not wait for the runs of jobs, because it cannot commit their results. */
+  | { readonly _tag: 'HandOver'; readonly to: NodeId; readonly isUrgent: boolean }
   /** A transfer, a pause or the first answers of the voters must end first. */
   | { readonly _tag: 'Wait' }
   /** No voter would lead better. */
@@ -79,7 +79,7 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
   const last = server.role.followers.find(({ id }) => id === tried.at(-1))
   const isFailover = last !== undefined && isSilent(last) && now - last.heardAt > timeoutsOf(server).max
   const isDue = isPauseOver || isFailover || (isUrgent && !tried.includes(best.id))
-  return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
+  return isDue ? { _tag: 'HandOver', to: best.id, isUrgent } : { _tag: 'Wait' }
 }
 
 /** Voters of one rank take turns. A voter of the next rank is tried once those have each had three attempts. */

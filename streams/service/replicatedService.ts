@@ -41,7 +41,7 @@ export const replicatedService = <Result, Checks extends HashChecks>(
   const raft = makeRaft(
     { ...options, forwardProposals: true },
     // The groups of a host come and go by its plan, which must not wait for one that lingers.
-    { ...wiring, state$, conditions, handOver, protocols, linger: options.group === undefined ? linger : undefined },
+    { ...wiring, state$, conditions, handOver, protocols, hasSessions: true, linger: options.group === undefined ? linger : undefined },
   )
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, snapshot)
   const checks = checksOf({ raft, takeSnapshot })

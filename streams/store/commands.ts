@@ -34,7 +34,7 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
 export const createCommands = (
   options: TunedStore,
-  { raft, state$, code, machine, checks, work }: ReplicatedStore,
+  { raft, state$, code, machine, checks, work, runs }: ReplicatedStore,
   execute: Execute,
   { queueWatch }: StoreWiring,
 ): Commands => {
@@ -63,7 +63,9 @@ export const createCommands = (
       if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
       // A command with an origin is not one of the work.
       if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor) as Dispatched<V, E>
-      return work.track(outbox.add(valid, signal, user, madeFor, work.termOfWork() ?? undefined)) as Dispatched<V, E>
+      const term = work.termOfWork()
+      const binding = runs.bindingOf(signal) ?? (term === null ? undefined : { term })
+      return work.track(outbox.add(valid, signal, user, madeFor, binding), binding !== undefined) as Dispatched<V, E>
     }
   const onStart = (): void => {
     hasStarted = true

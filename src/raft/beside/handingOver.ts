@@ -12,7 +12,7 @@ export type HandOverPhase =
   /** It looks for a successor after each turn. `mustStay`: no voter would lead better. */
   | { readonly _tag: 'Seeking'; readonly since: number; readonly mustStay: boolean }
   /** The transfer runs for as long as this phase lasts. */
-  | { readonly _tag: 'Transferring'; readonly since: number; readonly to: NodeId; readonly drainsJobs: boolean }
+  | { readonly _tag: 'Transferring'; readonly since: number; readonly to: NodeId; readonly isUrgent: boolean }
 
 export interface HandOverState {
   readonly phase: HandOverPhase

@@ -12,9 +12,9 @@ import { isOverdue, type Moment } from '../waits.js'
 import { type PureProtocol, type Tell, tell } from './protocol.js'
 
 /*
- * Followers of `openRaft` forward proposals without a session, so they cannot repeat them at the next leader. A leader
- * that plans to leave therefore *settles* first: it tells them to hold their proposals (holding.ts), and waits for
- * those in flight, for at most an election timeout. So it leaves at a moment that hides no outcome.
+ * A follower forwards proposals without a session, so it cannot repeat them at the next leader. A leader that plans to
+ * leave therefore *settles* first: it tells the followers to hold their proposals (holding.ts), and waits for those in
+ * flight, for at most an election timeout. So it leaves at a moment that hides no outcome.
  *
  *   asked      --a-a-a-a--------     a purpose asks until it may proceed
  *   forwarded  ppp-p--------pp--     the hold ends with the term, or when a transfer has failed
@@ -31,7 +31,7 @@ export type Purpose =
 export type LeavingState =
   | { readonly _tag: 'Staying' }
   | Settling
-  /** Raft has the request. A close never comes here, because the last work of the leader may still propose. */
+  /** Raft has the request. */
   | { readonly _tag: 'Acting'; readonly term: Term; readonly purpose: Purpose }
 
 interface Settling {

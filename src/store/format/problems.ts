@@ -37,3 +37,6 @@ export const expiredProblem = 'The message has expired.'
 /** True for a problem of the store itself. It quotes nothing of the state, so any page may see it. */
 export const isBuiltInProblem = (problem: string): boolean =>
   [outdatedProblem, stateIsFull, changesTooLarge].includes(problem) || isNotInForce(problem)
+
+/** The reason for which the leader declines a command of due work, if the time of its row has moved meanwhile. */
+export const noLongerDue = 'The row is no longer due.'

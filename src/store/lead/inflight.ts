@@ -8,7 +8,12 @@ export interface ReceivedBatch {
   readonly batch: BatchRequest
   /** Its JSON. Each run of the reducers gets payloads of its own from that, because a reducer may change them. */
   readonly text: string
+  /** By the positions of its commands. Only a batch of the leader itself can have them. */
+  readonly preconditions?: ReadonlyArray<Precondition | undefined> | undefined
 }
+
+/** A command is declined unless this is true for the state before it. */
+export type Precondition = (state: SpeculativeState['state']) => boolean
 
 /**
  * Everything that a reducer's result depends on, as it will be once the entries in flight are applied. Only the

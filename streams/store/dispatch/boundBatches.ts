@@ -23,8 +23,9 @@ import type { Send } from './outbox.js'
 export const sendingBoundBatches =
   (execute: Execute, state$: ServerStates, replica$: BehaviorSubject<ReplicaState>): Send =>
   (entry, onAttempt, batch) => {
-    const term = batch?.commands.find((command) => command.term !== undefined)?.term
-    if (term === undefined || !isReduce(entry)) return execute(entry, onAttempt)
+    const commands = batch?.commands ?? []
+    const term = commands.reduce((oldest, command) => Math.min(oldest, command.term ?? Infinity), Infinity)
+    if (term === Infinity || !isReduce(entry)) return execute(entry, onAttempt)
     const unapplied: Response = { result: { _tag: 'TermEnded', term }, mayBeApplied: false }
 
     const fence = ({ session, serial }: LoggedReduce): Observable<Response> =>
@@ -39,7 +40,7 @@ export const sendingBoundBatches =
 
     return defer(() => {
       let wasSent = false
-      const inTerm$ = execute({ ...entry, term }, (mayBeApplied) => {
+      const inTerm$ = execute({ ...entry, term, preconditions: commands.map(({ precondition }) => precondition) }, (mayBeApplied) => {
         wasSent ||= mayBeApplied
         onAttempt?.(mayBeApplied)
       })

@@ -30,7 +30,7 @@ export interface SubmitOptions {
   readonly restored$: Observable<unknown>
   /** The results of the entries that this replica applies. */
   readonly result$: Observable<StoreResult>
-  readonly send: (leader: NodeId, text: string) => void
+  readonly send: (leader: NodeId, text: string, preconditions?: SentBatch['preconditions']) => void
   /** The field `unfilled` of a batch for that leader. Default: none. */
   readonly unfilledIn?: (batch: SentBatch, leader: NodeId) => ReadonlyArray<string> | undefined
   /** The further time that this many bytes may need on their way to that leader. Default: none. */
@@ -147,7 +147,7 @@ class Submission {
     if (2 * onLinkMs > resendMs) this.#wait(merge(timer(onLinkMs, scheduler), whenLinksAreClear(this.options)), () => this.endUpload())
     else this.endUpload()
     onAttempt?.(true)
-    send(route.leader, text)
+    send(route.leader, text, batch.preconditions)
   }
 
   /** The batch has had its time on the link, or has left the link, or the link has broken. */

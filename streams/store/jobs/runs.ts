@@ -1,50 +1,28 @@
-import {
-  BehaviorSubject,
-  concatMap,
-  defer,
-  distinctUntilChanged,
-  filter,
-  finalize,
-  map,
-  type MonoTypeOperatorFunction,
-  type Observable,
-  race,
-  type SchedulerLike,
-  take,
-  tap,
-  timer,
-} from 'rxjs'
+import { BehaviorSubject, defer, filter, finalize, type MonoTypeOperatorFunction, type Observable, take, tap } from 'rxjs'
+import type { HostSignal } from '../../base/abort.js'
 import { printable } from '../../base/text/printable.js'
+import type { Binding } from '../dispatch/outbox.js'
 import { messageOf } from '../../../src/thrown.js'
 
-/**
- * The runs of a store's schedules and due rows, which a hand-over lets end.
- *
- *   a run      -^------|--
- *   drain      ----^------
- *   hand-over  --------^--     or after `drainMs`
- */
+/** The runs of a store's schedules and due rows, which a leader lets end before it leaves (raft/server/lead/leave.ts). */
 export class Runs {
   readonly #count$ = new BehaviorSubject(0)
-  readonly #drains$ = new BehaviorSubject(0)
+  readonly #bindings = new WeakMap<object, Binding>()
 
-  /** True while no run may start; replays. */
-  readonly isDraining$: Observable<boolean> = this.#drains$.pipe(
-    map(() => this.isDraining),
-    distinctUntilChanged(),
+  /** Emits once, as soon as no run is in flight. */
+  readonly ended$: Observable<unknown> = this.#count$.pipe(
+    filter((count) => count === 0),
+    take(1),
   )
 
-  constructor(
-    private readonly drainMs: number,
-    private readonly scheduler: SchedulerLike,
-  ) {}
-
-  get isDraining(): boolean {
-    return this.#drains$.value > 0
+  /** Binds each command that gets this signal. Returns the signal. */
+  bind(signal: HostSignal, binding: Binding): HostSignal {
+    this.#bindings.set(signal, binding)
+    return signal
   }
 
-  get isIdle(): boolean {
-    return this.#count$.value === 0
+  bindingOf(signal: object | undefined): Binding | undefined {
+    return signal && this.#bindings.get(signal)
   }
 
   /** Counts a run, which emits only its end. Calls `onCutOff` if it is unsubscribed before that. */
@@ -52,34 +30,14 @@ export class Runs {
     return (run$) =>
       defer(() => {
         let hasEnded = false
-        return run$.pipe(tap({ next: () => (hasEnded = true), unsubscribe: () => hasEnded || onCutOff() }), countedIn(this.#count$))
+        this.#count$.next(this.#count$.value + 1)
+        return run$.pipe(
+          tap({ next: () => (hasEnded = true), unsubscribe: () => hasEnded || onCutOff() }),
+          finalize(() => this.#count$.next(this.#count$.value - 1)),
+        )
       })
-  }
-
-  /** Calls `start` as soon as runs may start. */
-  whenAllowed<T>(start: () => Observable<T>): Observable<T> {
-    return whenZero(this.#drains$).pipe(concatMap(start))
-  }
-
-  /** Calls `afterRuns` when all runs have ended, or the time is up. No run starts until its stream has ended. */
-  drain<T>(afterRuns: () => Observable<T>): Observable<T> {
-    return race(whenZero(this.#count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(afterRuns), countedIn(this.#drains$))
   }
 }
 
 /** The error of a run, for a log. Work may throw anything, such as the parsed answer of another system. */
 export const failureText = (error: unknown): string => printable(messageOf(error))
-
-const whenZero = (count$: Observable<number>): Observable<number> =>
-  count$.pipe(
-    filter((count) => count === 0),
-    take(1),
-  )
-
-const countedIn =
-  <T>(count$: BehaviorSubject<number>): MonoTypeOperatorFunction<T> =>
-  (source$) =>
-    defer(() => {
-      count$.next(count$.value + 1)
-      return source$.pipe(finalize(() => count$.next(count$.value - 1)))
-    })

@@ -14,8 +14,8 @@ import type { Protocol } from '../../raft/loop/router.js'
 export interface BatchChannel extends Protocol {
   /** The batches that reach this server while it leads, also its own. */
   readonly request$: Observable<ReceivedBatch>
-  /** Sends the JSON of a batch. */
-  readonly send: (leader: NodeId, text: string) => void
+  /** Sends the JSON of a batch. Its preconditions reach only this server. */
+  readonly send: (leader: NodeId, text: string, preconditions?: ReceivedBatch['preconditions']) => void
   /** The time that this many bytes may need on a thin link to that leader. */
   readonly uploadMs: (leader: NodeId, bytes: number) => number
   readonly unreachable$: Observable<NodeId>
@@ -25,10 +25,10 @@ export const createBatchChannel = (server: () => Server | null): BatchChannel =>
   const message$ = new Hot<Message>()
   const request$ = new Hot<ReceivedBatch>()
   const unreachable$ = new Hot<NodeId>()
-  const receive = (from: NodeId, text: string): void => {
+  const receive = (from: NodeId, text: string, preconditions?: ReceivedBatch['preconditions']): void => {
     // The text becomes one line of an entry.
     const batch = text.includes('\n') ? null : decodeRequest(text)
-    if (batch !== null) request$.next({ from, batch, text })
+    if (batch !== null) request$.next({ from, batch, text, preconditions })
   }
   return {
     message$,
@@ -38,9 +38,9 @@ export const createBatchChannel = (server: () => Server | null): BatchChannel =>
       const { id, settings } = server()!
       return to !== id && settings.tolerateSlowness === true ? transferMs(bytes) : 0
     },
-    send: (to, text) => {
+    send: (to, text, preconditions) => {
       const own = server()!
-      if (to === own.id) receive(to, text)
+      if (to === own.id) receive(to, text, preconditions)
       else message$.next(messageTo(own, to, { _tag: 'Batch', requests: [encodeUtf8(text)] }))
     },
     owns: {

@@ -178,6 +178,23 @@ const lastFollowerBusy: Course = async (stage) => {
   return { violations: judgeQuiet(await observe(stage, 10_000)) }
 }
 
+/** The calm follower is deployed, at several moments of the other one's turn. The leader then needs the busy one. */
+const deployedBesideBusy: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  hosts.lower.setTurnMs(850)
+  await cluster.operator.sleep(10_000)
+  const since = cluster.now
+  for (let deployments = 0; deployments < 6; deployments++) {
+    if (deployments % 2 === 0) hosts.higher.use(({ replica }) => replica.close())
+    else hosts.higher.kill()
+    await cluster.operator.sleep(4_000)
+    hosts.higher.start({})
+    await cluster.operator.sleep(5_130)
+  }
+  const elections = cluster.electionsSince(since)
+  return { violations: [...unless(elections === 0, 'lead rests', `There were ${elections} elections.`), ...(await calmDown(stage))] }
+}
+
 const lostWhileBusy: Course = async (stage) => {
   const { cluster, customers, hosts } = stage
   for (const host of cluster.hosts) host.setTurnMs(300)
@@ -289,6 +306,7 @@ export const busyCourses: Readonly<Record<Busyness, Course>> = {
   leaderStaysBusy,
   lostFollowers,
   lastFollowerBusy,
+  deployedBesideBusy,
   lostWhileBusy,
   deployment,
   overload,

@@ -37,6 +37,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan cutOffAndPaused',
   'store leaderStaysBusy',
   'scan lostFollowers',
+  'scan deployedBesideBusy',
   'scan deployment',
   'scan callers in outages',
   'scan overload',

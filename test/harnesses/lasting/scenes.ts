@@ -72,6 +72,7 @@ const busynesses = [
   'leaderStaysBusy',
   'lostFollowers',
   'lastFollowerBusy',
+  'deployedBesideBusy',
   'lostWhileBusy',
   'deployment',
   'overload',

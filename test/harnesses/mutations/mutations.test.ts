@@ -9,6 +9,7 @@ describe('without a mistake', () => {
     shardRouter: 1,
     dividing: 1,
     dueRows: 2,
+    'stale jobs': 2,
     activation: 4,
     erasure: 4,
     application: 1,

@@ -192,6 +192,15 @@ describe('a leader', () => {
     expect(allowed(at(hearing(n2, 2_000), [busy(n2), 2_000]))).toBe(600)
   })
 
+  it.each(['Ended', 'Unreachable'] as const)('takes no voter for calm after %s, until it answers again', (_tag) => {
+    const broken = at(leading, [busy(n2), 100], [{ _tag, peer: n3 }, 100])
+    expect([allowed(broken), allowed([...broken, ...at(hearing(n3, 200), [turned(0), 200])])]).toEqual([600, 0])
+  })
+
+  it('still allows for a busy voter whose connection breaks', () => {
+    expect(allowed(at(hearing(n2, 2_000), [busy(n2), 2_000], [{ _tag: 'Unreachable', peer: n2 }, 2_100]))).toBe(600)
+  })
+
   it('takes no voter for calm that has never answered it', () => {
     const allowedBy = (...ids: NodeId[]) => allowed(at(ids.reduce(answeredBy, leader()), [busy(n2), 0]))
     expect([allowedBy(), allowedBy(n2), allowedBy(n3)]).toEqual([600, 600, 0])

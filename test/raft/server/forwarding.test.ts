@@ -84,8 +84,7 @@ describe('a follower with forwardProposals', () => {
     run(300)
     expect(now(here.role$)).toBe('Leader')
     const endings = stories.map((events) => events.at(-2)!.split(' ')[0])
-    expect(new Set(endings).size).toBeGreaterThan(1)
-    expect(endings.at(-1)).toBe('Applied')
+    expect(new Set(endings)).toEqual(new Set(['Applied']))
   })
 })
 

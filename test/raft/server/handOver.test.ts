@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, interval, last, mergeMap, NEVER, take } from 'rxjs'
 import type { ConditionTag } from '../../../src/raft/conditions.js'
 import { Conditions } from '../../../streams/raft/server/life/conditions.js'
-import { leavingGently } from '../../../streams/raft/server/lead/leaving.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/members/reports.js'
 import type { Wiring } from '../../../streams/raft/server/contract/wiring.js'
 import { virtualCluster } from '../../kv/server/cluster.js'
@@ -27,7 +26,7 @@ describe('close()', () => {
     const read = seen(server.readIndex(), tagOf)
     server.close()
     expect(story(server.propose('b'))).toEqual(['Stopped', '|'])
-    run(100)
+    run(200) // A leader learns from the answers to its next heartbeat that the followers hold their proposals.
     expect([taken.at(-2), read[0], now(server.stopped$)?._tag]).toEqual(['Applied 2 A', 'Read', 'Closed'])
   })
 
@@ -43,8 +42,7 @@ describe('close()', () => {
 
   it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
     const server = { forwardProposals: true, leaderWaitMs: 10_000 }
-    const wiring = { leaving: leavingGently }
-    const { elect, run, scheduler } = cluster({ seed, server, wiring, network: { delayMs: { min: seed, max: seed } } })
+    const { elect, run, scheduler } = cluster({ seed, server, network: { delayMs: { min: seed, max: seed } } })
     const { leader, followers } = elect()
     const end$ = interval(1, scheduler).pipe(
       take(300),

@@ -1,6 +1,5 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
 import { scanMachine, type ScanServer } from '../../../streams/index.js'
-import { leavingGently } from '../../../streams/raft/server/lead/leaving.js'
 import { cluster, now, seen } from './cluster.js'
 
 type Sum = ScanServer<number, number>
@@ -10,9 +9,7 @@ export const tagOf = ({ _tag }: Tagged): string => _tag
 
 const sum = scanMachine((total: number, n: number) => total + n, 0)
 
-/**
- * The servers of a scan in virtual time, with the wiring of `openRaft` and with a leader. Messages keep their order.
- */
+/** The servers of a scan in virtual time, with a leader. Messages keep their order. */
 export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forwardProposals = true } = {}) => {
   const delayMs = 1 + (seed % 5)
   const { scheduler, network, run, ...plain } = cluster({
@@ -21,7 +18,6 @@ export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forw
     network: { delayMs: { min: delayMs, max: delayMs } },
     storage: { writeMs: 3 },
     server: { stateMachine: sum, codec: undefined, leaderWaitMs, forwardProposals } as never,
-    wiring: { leaving: leavingGently },
   })
   const servers = plain.servers as unknown as ReadonlyArray<Sum>
 

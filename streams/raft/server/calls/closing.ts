@@ -1,4 +1,17 @@
-import { concat, defer, EMPTY, NEVER, type Observable, type SchedulerLike, startWith, take, takeUntil, timer } from 'rxjs'
+import {
+  concat,
+  defer,
+  EMPTY,
+  NEVER,
+  type Observable,
+  type SchedulerLike,
+  startWith,
+  Subject,
+  switchMap,
+  take,
+  takeUntil,
+  timer,
+} from 'rxjs'
 import type { Condition } from '../../../../src/raft/conditions.js'
 import { slackOfCall } from '../../../../src/raft/lag.js'
 import { leads } from '../../../../src/raft/state/server.js'
@@ -8,11 +21,11 @@ import type { ServerConfig } from '../contract/config.js'
 import type { LeaderWork } from '../life/leaderWork.js'
 import type { Lifecycle } from '../life/lifecycle.js'
 import { settle } from '../life/settle.js'
-import type { Leaving } from '../contract/wiring.js'
+import { drainMsOf, leave, type Leaver } from '../lead/leave.js'
 
 export interface ClosingParts<R> {
   readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads' | 'transfers'>
-  readonly leaving: Leaving | undefined
+  readonly leaver: Leaver
   readonly lifecycle: Pick<Lifecycle, 'close'>
 }
 
@@ -25,49 +38,42 @@ export interface Closing {
 
 type Phase = 'serving' | 'finishing' | 'settling' | 'handingOver' | 'lingering'
 
-/** The longest wait for work that listens to `closing$`. */
-const finishMs = 5_000
-
-/**
- * Lets the calls in flight end, then the work in `whileLeading`, and then the calls of its teardown. The work also
- * ends if `limit$` emits first.
- */
-export const settleAroundWork = (
-  work: LeaderWork,
-  isBusy: () => boolean,
-  limit$: Observable<unknown>,
-  scheduler: SchedulerLike,
-): Observable<unknown> => {
-  const settle$ = settle(isBusy, scheduler)
-  // A promise gives the last outcome to the work only in a later task.
-  const lastOutcome$ = isMachineClock(scheduler) ? settle(work.isRunning, scheduler).pipe(take(1)) : EMPTY
-  const end$ = defer(() => {
+/** Unsubscribes from the work for good. */
+export const endOf = (work: LeaderWork): Observable<never> =>
+  defer(() => {
     work.end()
     return EMPTY
   })
+
+/** Lets the calls in flight end, then the work in `whileLeading`, and then the calls of its teardown. */
+export const settleAroundWork = (work: LeaderWork, isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> => {
+  const settle$ = settle(isBusy, scheduler)
+  // A promise gives the last outcome to the work only in a later task.
+  const lastOutcome$ = isMachineClock(scheduler) ? settle(work.isRunning, scheduler).pipe(take(1)) : EMPTY
   return defer(() => {
     work.holdCalls()
-    return concat(concat(settle$, lastOutcome$, end$, settle$).pipe(takeUntil(limit$)), end$)
+    return concat(settle$, lastOutcome$, endOf(work), settle$)
   })
 }
 
 /**
- * The order in which a server closes. Finishing gets five seconds, and settling one election timeout. The next two
- * stages share another election timeout. A lag stretches those timeouts, but only into time that finishing has left.
+ * The order in which a server closes. Its work gets five seconds, or the `drainMs` of a store, and the commands of a
+ * store an election timeout more. Settling gets one election timeout, and the next two stages share another. A lag
+ * stretches those two timeouts, but only into time that finishing has left.
  *
- *   finish     -^--|               the work in `whileLeading` that listens to `closing$` completes
- *   settle     ----^--|            the proposals and reads in flight end, and then all work
+ *   finish     -^--|               the work and the runs of jobs end (lead/leave.ts), and then a store's commands
+ *   settle     ----^--|            the proposals and reads in flight end, then all work, then the forwarded proposals
  *   hand over  -------^--|         a leader spares the others an election timeout (thesis §3.10)
  *   linger     ----------^--|      a voter stays for the last commands of others that close too
  *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
  */
-export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, lifecycle }: ClosingParts<R>): Closing => {
-  const { id, wiring, conditions, observed, state$, tuning, scheduler } = config
-  const { work } = observed
+export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lifecycle }: ClosingParts<R>): Closing => {
+  const { id, wiring, conditions, state$, tuning, scheduler } = config
+  const { work } = leaver
   const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
-  const isBusy = (): boolean => leaving?.holdsClose() === true || proposals.counts().pending + reads.counts().pending > 0
+  const isBusy = (): boolean => proposals.counts().pending + reads.counts().pending > 0
   const calmMs = tuning.electionTimeoutMs.max
   /** The end of a stage, of which this many are left. */
   const timeout = (stages: number): Observable<unknown> =>
@@ -80,12 +86,18 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, li
       phase = next
       return begin()
     })
-  const finish$ = enter('finishing', () => {
-    conditions.follow(closingCondition(id))
-    work.finish(scheduler.now() + finishMs)
-    return settle(work.isAwaited, scheduler).pipe(takeUntil(timer(finishMs, scheduler)))
+  const settling$ = new Subject<void>()
+  const settle$ = enter('settling', () => {
+    settling$.next()
+    return settleAroundWork(work, isBusy, scheduler)
   })
-  const settle$ = enter('settling', () => settleAroundWork(work, isBusy, timeout(2), scheduler))
+  const leave$ = enter('finishing', () => {
+    // A store is ready until it refuses commands.
+    if (wiring.store === undefined) conditions.follow(closingCondition(id))
+    work.finish(scheduler.now() + drainMsOf(wiring) + (wiring.store === undefined ? 0 : calmMs))
+    const calls$ = concat(wiring.store?.commandsEnded$ ?? EMPTY, settle$)
+    return concat(leave(leaver, { _tag: 'Close' }, calls$).pipe(takeUntil(settling$.pipe(switchMap(() => timeout(2))))), endOf(work))
+  })
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   // A store refuses new commands itself. If it is elected while it lingers, it must propose forwarded commands.
@@ -95,7 +107,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, li
     refusesCalls: () => (phase === 'settling' && !work.isTearingDown) || (phase === 'lingering' && !leadsStore()),
     close: () => {
       if (phase !== 'serving') return
-      concat(finish$, settle$, concat(handOver$, linger$).pipe(takeUntil(timeout(1)))).subscribe({ complete: () => lifecycle.close() })
+      concat(leave$, concat(handOver$, linger$).pipe(takeUntil(timeout(1)))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }

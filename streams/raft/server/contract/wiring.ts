@@ -1,5 +1,4 @@
 import type { Observable, SchedulerLike } from 'rxjs'
-import type { RaftEvent } from '../../../../src/raft/event.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import type { Fitness } from '../../../../src/raft/successors.js'
@@ -7,7 +6,6 @@ import type { Signal } from '../../../base/abort.js'
 import type { Protocol } from '../../loop/router.js'
 import type { Sink } from '../../loop/sink.js'
 import type { Rejected } from '../../network/network.js'
-import type { TransferEvent } from '../../sinks/leadershipTransfer.js'
 import type { Proposal } from '../../sinks/proposal.js'
 import type { ProposalsOptions, ProposalsSink } from '../../sinks/proposals.js'
 import type { TransfersSink } from '../../sinks/transfer.js'
@@ -48,8 +46,8 @@ export interface SharedWiring {
  */
 export interface Wiring extends SharedWiring {
   readonly handOver?: HandOverParts
-  /** Default: a leader that leaves does not wait for the proposals of its followers. */
-  readonly leaving?: LeavingOf
+  /** True for a service that repeats its proposals at the next leader, so that none need be held while one leaves. */
+  readonly hasSessions?: boolean
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
   /** A scan or a store makes it before its server, because its own parts need it. */
@@ -71,6 +69,11 @@ export interface Wiring extends SharedWiring {
   readonly store?: {
     /** True if the store raises `stateMachineVersion` itself, after the trials of a migration. */
     readonly holdsVersion: boolean
+    readonly drainMs: number
+    /** Completes as soon as no run of a job is in flight. */
+    readonly runsEnded$: Observable<unknown>
+    /** Refuses new commands for good, and completes when those in flight have ended. */
+    readonly commandsEnded$: Observable<unknown>
   }
 }
 
@@ -114,31 +117,11 @@ export interface HandOverParts {
   readonly takeOver?: ((context: ServerContext) => Protocol) | undefined
   /** The rank of a follower as far as this server sees it. It also counts where the members send no reports. */
   readonly observedRank?: (id: NodeId) => number
-  /** Calls `transfer` when the runs of jobs have ended. */
-  readonly drainJobs?: (transfer: () => Observable<unknown>) => Observable<unknown>
 }
 
 export interface Reports extends Protocol {
   readonly fitnessOf: (id: NodeId) => Fitness
 }
-
-/** How a leader that plans to leave lets the proposals in flight end first (src/raft/beside/leaving.ts). */
-export interface Leaving extends Protocol {
-  /** True while new proposals must wait, because the leader of this term plans to leave. */
-  readonly holdsProposals: (term: number) => boolean
-  /** True from the request of a transfer until its outcome is known. */
-  readonly isTransferring: () => boolean
-  /** Says that this server closes. True while it must wait with that. */
-  readonly holdsClose: () => boolean
-  /** Calls `transfer` when the leader may leave. */
-  readonly transfer: (to: NodeId | null, transfer: Transfer) => Observable<TransferEvent>
-  /** Emits the change of members when the leader may leave. */
-  readonly resign: (change: RaftEvent) => Observable<RaftEvent>
-  /** Hands over if the change that Raft has just refused was such a one. */
-  readonly afterRefusal: (transfer: Transfer) => Observable<never>
-}
-
-export type LeavingOf = (context: ServerContext) => Leaving
 
 /** Completes when the others no longer need the vote of a server that closes. */
 export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>

@@ -4,7 +4,8 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { fit, type Fitness, successorsOf } from '../../../../src/raft/successors.js'
 import type { Protocol } from '../../loop/router.js'
 import { handingOver } from './handingOver.js'
-import type { ServerContext, Transfer } from '../contract/wiring.js'
+import type { PlannedTransfer } from './plannedChanges.js'
+import type { ServerContext } from '../contract/wiring.js'
 
 /** When a leader hands over by itself, and to which voter. */
 export interface HandOver {
@@ -12,13 +13,13 @@ export interface HandOver {
   /** The voter that should lead next. Null leaves the choice to Raft. */
   readonly successor: () => NodeId | null
   /** Hands over whenever that is due, for as long as it is subscribed. */
-  readonly run: (transfer: Transfer) => Observable<never>
+  readonly run: (transfer: PlannedTransfer) => Observable<never>
 }
 
 /** Lets a leader choose a successor that can serve, and hand over by itself while it is unwell. Every server has it. */
 export const handOverOf = (context: ServerContext): HandOver => {
   const { state$, conditions, tuning, scheduler, warn, wiring } = context
-  const { reporting, takeOver, observedRank = () => ranks.wanted, drainJobs } = wiring.handOver ?? {}
+  const { reporting, takeOver, observedRank = () => ranks.wanted } = wiring.handOver ?? {}
   const reports = reporting?.(context)
   const fitnessOf = (id: NodeId): Fitness => {
     const reported = reports?.fitnessOf(id) ?? fit
@@ -29,9 +30,7 @@ export const handOverOf = (context: ServerContext): HandOver => {
     map(() => noSuccessor),
     tap(({ message }) => wiring.handOver && warn(message)),
   )
-  const run = (transferNow: Transfer): Observable<never> => {
-    const transfer = (to: NodeId, drainsJobs: boolean): Observable<unknown> =>
-      drainsJobs && drainJobs !== undefined ? drainJobs(() => transferNow(to)) : transferNow(to)
+  const run = (transfer: PlannedTransfer): Observable<never> => {
     const mustStay$ = conditions.all$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
     return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
   }

@@ -28,7 +28,7 @@ export interface HandingOverOptions {
   readonly milestone$: Observable<Server>
   readonly fitnessOf: (id: NodeId) => Fitness
   /** Completes when the transfer has ended, with any outcome. */
-  readonly transfer: (to: NodeId, drainsJobs: boolean) => Observable<unknown>
+  readonly transfer: (to: NodeId, isUrgent: boolean) => Observable<unknown>
   readonly scheduler: SchedulerLike
 }
 
@@ -52,9 +52,7 @@ export const handingOver =
       )
       const transferEnd$ = phase$.pipe(
         changesOf((phase) => (phase._tag === 'Transferring' ? phase : null)),
-        switchMap((phase) =>
-          phase === null ? EMPTY : transfer(phase.to, phase.drainsJobs).pipe(ignoreElements(), endWith(transferEnded)),
-        ),
+        switchMap((phase) => (phase === null ? EMPTY : transfer(phase.to, phase.isUrgent).pipe(ignoreElements(), endWith(transferEnded)))),
       )
       return merge(
         turnEnd$,

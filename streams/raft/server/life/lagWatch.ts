@@ -55,7 +55,10 @@ export class LagWatch {
     )
     this.protocol = {
       ...this.#running,
-      watch: (arrived) => (arrived._tag === 'Ended' ? this.#running.dispatch(arrived) : this.look()),
+      watch: (arrived) => {
+        if (arrived._tag !== 'Ended') this.look()
+        if (arrived._tag === 'Ended' || arrived._tag === 'Unreachable') this.#running.dispatch(arrived)
+      },
     }
   }
 

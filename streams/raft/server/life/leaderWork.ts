@@ -7,6 +7,7 @@ import {
   filter,
   finalize,
   map,
+  merge,
   NEVER,
   type Observable,
   type ObservableInput,
@@ -43,7 +44,7 @@ export const maxHeldCalls = 65_536
 
 /**
  * The work that users run at one server while it leads. The server cannot tell the calls of that work from other calls,
- * so it binds all of them to its term. `afterWork.ts` pauses the work for a hand-over, and `closing.ts` ends it.
+ * so it binds all of them to its term. `leave.ts` pauses the work for a hand-over, and `closing.ts` ends it.
  */
 export class LeaderWork {
   readonly #stage$ = new BehaviorSubject<Stage>({ _tag: 'Serving' })
@@ -52,14 +53,23 @@ export class LeaderWork {
   readonly #end$ = this.#when(({ _tag }) => _tag === 'TearingDown' || _tag === 'Ended')
   readonly #runs = new Set<{ hasListened: boolean }>()
   #lead: Lead = { _tag: 'None' }
-  readonly #pauses$ = new BehaviorSubject<ReadonlyArray<symbol>>([])
+  readonly #pauses$ = new BehaviorSubject<ReadonlyArray<object>>([])
   readonly #boundCalls$ = new BehaviorSubject(0)
 
-  /** True while no work may run, because the leader hands over; replays. */
-  readonly isPaused$: Observable<boolean> = this.#pauses$.pipe(
+  readonly #isPaused$ = this.#pauses$.pipe(
     map(() => this.#pauses$.value.length > 0),
     distinctUntilChanged(),
   )
+
+  /** True while no job may start, because the leader hands over or closes; replays. */
+  readonly isLeaving$: Observable<boolean> = merge(this.#pauses$, this.#closing$).pipe(
+    map(() => this.isLeaving),
+    distinctUntilChanged(),
+  )
+
+  get isLeaving(): boolean {
+    return this.#pauses$.value.length > 0 || this.#stage$.value._tag !== 'Serving'
+  }
 
   /** The number of bound calls in flight; replays. */
   readonly boundCalls$: Observable<number> = this.#boundCalls$
@@ -77,7 +87,7 @@ export class LeaderWork {
       return concat(work$, NEVER).pipe(tap({ finalize: () => controller.abort() }))
     }
     const begin$ = term$.pipe(takeUntil(this.#closing$))
-    return this.isPaused$.pipe(
+    return this.#isPaused$.pipe(
       switchMap((isPaused) => (isPaused ? EMPTY : begin$.pipe(switchMap(begin)))),
       takeUntil(this.#end$),
     )
@@ -89,8 +99,8 @@ export class LeaderWork {
   }
 
   /** Counts a call that has just been made until it ends, if it is bound. */
-  track<Call extends Pick<CallHandle<unknown, unknown, unknown>, 'whenEnded'>>(call: Call): Call {
-    if (this.#lead._tag !== 'Binding') return call
+  track<Call extends Pick<CallHandle<unknown, unknown, unknown>, 'whenEnded'>>(call: Call, isBound = this.#lead._tag === 'Binding'): Call {
+    if (!isBound) return call
     this.#boundCalls$.next(this.#boundCalls$.value + 1)
     call.whenEnded(this.#onCallEnded)
     return call
@@ -102,12 +112,14 @@ export class LeaderWork {
     return this.#boundCalls$.value > 0
   }
 
-  /** Ends all work, and only then frees later calls. The pause ends with the lead, or by the returned function. */
-  pause(): () => void {
-    const pause = Symbol()
-    this.#pauses$.next([...this.#pauses$.value, pause])
+  /** Ends all work, and only then frees later calls. The pause ends with the lead, or by `resume` for that purpose. */
+  pause(purpose: object): void {
+    this.#pauses$.next([...this.#pauses$.value, purpose])
     this.#freeCalls()
-    return () => this.#pauses$.next(this.#pauses$.value.filter((other) => other !== pause))
+  }
+
+  resume(purpose: object): void {
+    this.#pauses$.next(this.#pauses$.value.filter((other) => other !== purpose))
   }
 
   /**

@@ -16,11 +16,11 @@ export interface ProtocolContext {
   readonly scheduler: SchedulerLike
 }
 
-export interface RunningProtocol<State, Event> extends Protocol {
+export interface RunningProtocol<State, Event, Effect = unknown> extends Protocol {
   readonly message$: Observable<Message>
   readonly state: () => State
-  /** Takes a step, and performs its effects. It does nothing unless the server runs. */
-  readonly dispatch: (event: Event) => void
+  /** Takes a step, performs its effects, and returns those that are no messages. Only a server that runs takes one. */
+  readonly dispatch: (event: Event) => ReadonlyArray<Effect>
 }
 
 /** Keeps the state of a pure protocol for the router, and sends its messages. `perform` gets its other effects. */
@@ -28,17 +28,18 @@ export const runProtocol = <State, Event extends Tagged, Effect extends Tagged =
   { owns, initial, eventAt, step }: PureProtocol<State, Event, Effect>,
   context: ProtocolContext,
   perform?: (effect: Effect) => void,
-): RunningProtocol<State, Event> => {
+): RunningProtocol<State, Event, Effect> => {
   const message$ = new Hot<Message>()
   let state = initial
-  const dispatch = (event: Event): void => {
+  const dispatch = (event: Event): ReadonlyArray<Effect> => {
     const server = context.server()
-    if (server === null) return
+    if (server === null) return []
     const [next, effects] = step(state, event, { server, now: context.scheduler.now() })
     state = next
     for (const effect of effects)
       if (isTell(effect)) message$.next(messageTo(server, effect.to, effect.content))
       else perform?.(effect)
+    return effects.filter((effect): effect is Effect => !isTell(effect))
   }
   if (eventAt !== undefined)
     context.state$!.subscribe((server) => {

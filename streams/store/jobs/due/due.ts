@@ -13,6 +13,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import { partAt as fieldOf } from '../../../../src/records.js'
 import { type Contents, headOfEntry } from '../../../../src/store/rows/contents.js'
 import { type Lines, noLines } from '../../../../src/store/rows/lines.js'
 import { keyOfHead } from '../../../../src/store/rows/order.js'
@@ -22,6 +23,9 @@ import { partAt, type State } from '../../../../src/store/values/state.js'
 import { type AnyTable, internals, isTable } from '../../../../src/store/values/tableInternals.js'
 import type { ReplicaChange } from '../../../../src/store/log/replica.js'
 import { sharedChangesBetween, type TableChanges } from '../../../../src/store/table/changes.js'
+import type { LeaderWork } from '../../../raft/server/life/leaderWork.js'
+import type { Command } from '../../define/slice.js'
+import type { DispatchEvent } from '../../dispatch/dispatch.js'
 import type { ClockCheck } from '../../lead/clockCheck.js'
 import type { RunLog } from '../log.js'
 import type { MarkRun } from '../runMarkers.js'
@@ -35,11 +39,14 @@ import { isInSeconds, objectIn, oddNumberIn } from './oddTimes.js'
 import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
-export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler' | 'asyncContext'> {
+export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncContext'> {
+  readonly dispatch: (command: Command, options?: { readonly signal: HostSignal }) => Observable<DispatchEvent>
+  readonly term: number
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
   readonly holder: () => Holder
   readonly runs: Runs
+  readonly leaderWork: Pick<LeaderWork, 'isLeaving' | 'isLeaving$'>
   readonly log: RunLog
   readonly mark: MarkRun
   readonly clock: Pick<ClockCheck, 'usable$'>
@@ -64,13 +71,13 @@ interface Retry {
  */
 export const dueRuns = (name: string, options: TunedDue, context: DueContext): Observable<DueEvent> => {
   const { concurrency } = options
-  const { store$, runs, clock, scheduler } = context
+  const { store$, leaderWork, clock, scheduler } = context
   const queue = new DueQueue<Retry>()
   const ended$ = new Subject<void>()
   const wallNow = wallNowOf(scheduler)
   const suspects = new Suspects(context.log, context.mark, options, wallNow)
   const now = (): Now => ({ wall: wallNow(), steady: scheduler.now() })
-  const hasRoom = (): boolean => queue.runs < concurrency && !runs.isDraining
+  const hasRoom = (): boolean => queue.runs < concurrency && !leaderWork.isLeaving
   const follow = createQueueSync(queue, options, context)
 
   /** Work may fail at once, and leave room for ever. So one turn starts a limited number. */
@@ -93,12 +100,12 @@ export const dueRuns = (name: string, options: TunedDue, context: DueContext): O
     ended$.next()
   }
 
-  const event$ = merge(store$.pipe(map(follow), distinctUntilChanged()), ended$, runs.isDraining$).pipe(
+  const event$ = merge(store$.pipe(map(follow), distinctUntilChanged()), ended$, leaderWork.isLeaving$).pipe(
     auditTime(0, scheduler),
     switchMap(() => clock.usable$.pipe(mergeMap(startable), repeat({ delay: nextTime }))),
     mergeMap((entry) => run(entry, dueTimeOf(name, entry), options, { ...context, queue, suspects, follow, end })),
   )
-  return suspects.holding(runs.isDraining$, event$)
+  return suspects.holding(leaderWork.isLeaving$, event$)
 }
 
 interface RunContext extends DueContext {
@@ -149,7 +156,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
     if (hasDropped) return { _tag: 'Remade', ...time }
     return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
   }
-  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, context), isDue, drops, timeoutMs, scheduler, asyncContext })
+  const attempt$ = attempt(work, { dispatch: dispatchFor(time, options, context), isDue, drops, timeoutMs, scheduler, asyncContext })
   return (unsent === undefined ? suspects.watching(entry, count, attempt$) : attempt$).pipe(
     map(endOf),
     runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
@@ -188,10 +195,17 @@ const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, sc
 }
 
 /** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */
-const dispatchAfter =
-  (at: number, { dispatch, scheduler }: DueContext): DueContext['dispatch'] =>
-  (command) =>
-    Math.floor(wallNowOf(scheduler)()) > at ? dispatch(command) : timer(1, scheduler).pipe(mergeMap(() => dispatch(command)))
+const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: DueContext): AttemptContext['dispatch'] => {
+  const { dispatch, runs, term, scheduler } = context
+  const precondition = (state: State): boolean => {
+    const table = partAt(state, path)
+    return isTable(table) && [fieldOf(table[internals].rowAt(id), field)].flat().includes(at)
+  }
+  // A signal binds the command, because the store's public `dispatch` takes it.
+  const send: AttemptContext['dispatch'] = (command, ifDue) =>
+    ifDue ? dispatch(command, { signal: runs.bind(new AbortController().signal, { term, precondition }) }) : dispatch(command)
+  return (...args) => (Math.floor(wallNowOf(scheduler)()) > at ? send(...args) : timer(1, scheduler).pipe(mergeMap(() => send(...args))))
+}
 
 /** The entries of a job's index. The state of an older version may lack the table. */
 export const indexIn = (state: State, { path, at }: Pick<TunedDue, 'path' | 'at'>): Lines => {

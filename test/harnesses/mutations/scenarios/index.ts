@@ -12,6 +12,7 @@ import { disk } from './disk.js'
 import { dividing } from './dividing.js'
 import { divisions } from './divisions.js'
 import { dueRows } from './dueRows.js'
+import { staleJobs } from './staleJobs.js'
 import { poisonRows } from './poisonRows.js'
 import { ended } from './ended.js'
 import { fastReads } from './fastReads.js'
@@ -131,6 +132,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageCrowds,
   pageBans,
   dueRows,
+  staleJobs,
   poisonRows,
   retention,
   idleArchive,

@@ -2,7 +2,6 @@ import * as t from 'io-ts'
 import { interval, last, type Observable, takeUntil, tap, timer } from 'rxjs'
 import { memoryStorage, type Raft, scanMachine, type ScanServer } from '../../../../streams/index.js'
 import { createWiredRaft } from '../../../../streams/raft/server/createRaft.js'
-import { leavingGently } from '../../../../streams/raft/server/lead/leaving.js'
 import { createStore, reducer, slice } from '../../../../streams/store.js'
 import { now } from '../../../raft/server/cluster.js'
 import { seededRandom, virtualTime } from '../../../virtualTime.js'
@@ -46,7 +45,7 @@ const storeWorker = (parts: Parts, isSingleton: boolean): Worker => {
 const scanWorker = (parts: Parts, hasKeys: boolean): Worker => {
   const stateMachine = scanMachine((terms: Terms, n: number): void => note(terms, n, raft), {})
   const options = { ...parts, stateMachine, forwardProposals: true, leaderWaitMs: 10_000 }
-  const wiring = { leaving: leavingGently, warn: () => undefined }
+  const wiring = { warn: () => undefined }
   const raft = createWiredRaft(options as never, wiring) as unknown as ScanServer<number, Terms>
   return {
     ...raft,
