@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { AsyncSubject, BehaviorSubject, defer, delay, ignoreElements, NEVER, noop, of, Subject, tap, timer } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, defer, delay, ignoreElements, noop, of, Subject, tap, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { closing } from '../streams/raft/server/calls/closing.js'
 import { noHolding } from '../streams/raft/server/lead/holding.js'

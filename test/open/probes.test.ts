@@ -51,8 +51,8 @@ it('an operator learns why, and gets a 404 for another path', async () => {
 })
 
 it.each([false, true])('a scrape of `handle` logs the remedy once, unless the metrics are read elsewhere (%s)', async (areRead) => {
-  const { ask, handle, metrics, reported } = probing(healthy)
-  if (areRead) await metrics()
+  const { ask, handle, handleOperators, reported } = probing(healthy)
+  if (areRead) await ask(handleOperators, '/metrics')
   for (const _ of [1, 2]) await ask(handle, '/metrics', true)
   expect(reported).toEqual(areRead ? [] : [expect.stringContaining('createServer(replica.handleOperators)')])
 })

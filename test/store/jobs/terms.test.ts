@@ -11,8 +11,8 @@ const holds = slice({
   name: 'holds',
   initial: { rows: table<{ until: number }>().index('until'), notes: [] as string[] },
   reducers: (reducer) => ({
-    held: reducer(t.type({ id: t.string, ms: t.number }), ({ rows }, { id, ms }, { now }) => void rows.set(id, { until: now + ms })),
-    renewed: reducer(t.string, ({ rows }, id, { now }) => (rows.has(id) ? void rows.set(id, { until: now + 60_000 }) : decline('gone'))),
+    held: reducer(t.type({ id: t.string, ms: t.number }), ({ rows }, { id, ms }, { now }) => rows.set(id, { until: now + ms })),
+    renewed: reducer(t.string, ({ rows }, id, { now }) => (rows.has(id) ? rows.set(id, { until: now + 60_000 }) : decline('gone'))),
     expired: reducer(t.string, ({ rows }, id) => void rows.delete(id)),
     noted: reducer(t.string, ({ notes }, note) => void notes.push(note)),
   }),

@@ -1,4 +1,4 @@
-/* eslint-disable @typescript-eslint/no-explicit-any -- these reducers are JavaScript as programs have it */
+/* eslint-disable @typescript-eslint/no-explicit-any, no-prototype-builtins -- JavaScript as programs have it */
 /* oxlint-disable -- likewise */
 import { types } from 'node:util'
 import { describe, expect, it } from '@jest/globals'

@@ -12,7 +12,7 @@ const holds = slice({
   name: 'holds',
   initial: { rows: table<{ until: number }>().index('until'), token: 0, late: null as string | null },
   reducers: (reducer) => ({
-    held: reducer(t.string, ({ rows }, id, { now }) => void rows.set(id, { until: now + 60 })),
+    held: reducer(t.string, ({ rows }, id, { now }) => rows.set(id, { until: now + 60 })),
     expired: reducer(t.type({ id: t.string, at: t.number }), (draft, { id, at }) => {
       if (draft.rows.get(id)?.until !== at) draft.late = 'an expiry has reached a renewed hold'
       draft.rows.delete(id)
@@ -25,7 +25,7 @@ const holds = slice({
 })
 
 const slices = { holds }
-const hold: NonNullable<SimulatedApp['users']>[string] = ({ dispatch }) => dispatch(holds.held('seat')).outcome()
+const hold: NonNullable<SimulatedApp<typeof slices>['users']>[string] = ({ dispatch }) => dispatch(holds.held('seat')).outcome()
 
 const app = (): SimulatedApp<typeof slices> => ({
   slices,
