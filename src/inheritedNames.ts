@@ -15,12 +15,12 @@ type Fields = Record<PropertyKey, unknown>
 export type Guard = <T>(value: T) => T
 
 const inherited: ReadonlySet<unknown> = /* @__PURE__ */ new Set(Object.getOwnPropertyNames(Object.prototype))
-const mention = /* @__PURE__ */ new RegExp([...inherited].join('|'))
+const mention = /* @__PURE__ */ new RegExp([...inherited].join('|'), 'i')
 
 /** True for a name that each object inherits. */
 export const isInherited = (name: unknown): boolean => inherited.has(name)
 
-/** False if an encoded command surely holds no such name. */
+/** False if the JSON of a command holds no such name, also after a codec has changed its case. */
 export const mentionsInherited = (command: Uint8Array): boolean => mention.test(decodeUtf8(command))
 
 /** Runs a reducer on a draft whose records do not inherit the names that `command` holds, as a text or as a key. */
@@ -33,7 +33,6 @@ export const withOwnKeys = (command: unknown, draft: unknown, reduce: (draft: un
   if (names.size === 0) return reduce(draft, (value) => value)
   const run = new GuardedRun(names)
   try {
-    run.adopt(command)
     return run.finish(reduce(run.guard(draft), run.guard))
   } finally {
     run.end()

@@ -117,6 +117,8 @@ export interface Code<S = unknown> {
   readonly reduce: (state: S, command: unknown, options?: ReduceOptions<S>) => Reduced<S>
   /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */
   readonly checkValues: (state: S, restored: S) => void
+  /** False if this encoded command holds no name that objects inherit. */
+  readonly mayHoldInherited: (command: Uint8Array) => boolean
   /** The option `result`. */
   readonly result: ((state: S, command: unknown, previous: S) => unknown) | undefined
   /** Equivalent values differ only in the order of their fields, or in fields that are `undefined`. */

@@ -1,6 +1,5 @@
 import { either } from 'fp-ts'
 import { hasSameItems } from '../hasSameItems.js'
-import { mentionsInherited } from '../inheritedNames.js'
 import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
@@ -64,7 +63,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     hasReachedReducer = true
     const { state, result, isAnswer, checked } = code.reduce(previous, decoded, {
       checked: fit.checked,
-      mayHoldInherited: mentionsInherited(admitted),
+      mayHoldInherited: code.mayHoldInherited(admitted),
       complete: (returned) => carryingLike(keepLaterFields(code, tip, previous, returned), previous, tip.fields.later),
       decodeAgain: () => (decoded = code.decodeCommand(admitted)),
     })

@@ -33,6 +33,7 @@ const noCode: Code = {
   decode: absent,
   forReaders: absent,
   decodeCommand: () => undefined,
+  mayHoldInherited: () => false,
   runAgain: absent,
   findAdded: absent,
   admitCommand: absent,

@@ -12,8 +12,12 @@ export interface ReceivedBatch {
   readonly preconditions?: ReadonlyArray<Precondition | undefined> | undefined
 }
 
-/** A command is declined unless this is true for the state before it. */
-export type Precondition = (state: SpeculativeState['state']) => boolean
+export interface Precondition {
+  /** The command is declined unless this is true for the state before it. */
+  readonly holds: (state: SpeculativeState['state']) => boolean
+  /** Gets the state right after the command, which no later command of its batch has changed. */
+  readonly after: (state: SpeculativeState['state']) => void
+}
 
 /**
  * Everything that a reducer's result depends on, as it will be once the entries in flight are applied. Only the

@@ -181,7 +181,8 @@ export class RootReducer {
         const copy = supports(rules, 'changes') ? mutableCopy(payload, (text) => (hasInherited ||= isInherited(text))) : payload
         const decoded = codec.decode(copy)
         if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
-        if (!hasInherited || !supports(rules, 'changes')) return runDecoded(decoded.right, draft)
+        // A codec may make such a name.
+        if (!supports(rules, 'changes') || (!hasInherited && decoded.right === copy)) return runDecoded(decoded.right, draft)
         return withOwnKeys([decoded.right, user], draft, (guarded, guard) => runDecoded(decoded.right, guarded, guard))
       }
       return Object.assign(produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules), replied)

@@ -2,10 +2,11 @@ import type { Code } from '../../../src/scan/code.js'
 import { printable } from '../../base/text/printable.js'
 import type { Warn } from '../server/life/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
-import { type Codec, json } from '../wire/codec.js'
+import { type Codec, json, schemaOf } from '../wire/codec.js'
 import { commandCheckOf } from './commandCheck.js'
 import { failureOf } from './failure.js'
 import type { ScanInternals } from './internals.js'
+import { mentionsInherited } from '../../../src/inheritedNames.js'
 import { checkValues, compareValues } from './roundTrip.js'
 
 export const userCodeOf = <C, S>(
@@ -29,6 +30,7 @@ export const userCodeOf = <C, S>(
     checkValues,
     compare: compareValues,
     decodeCommand: (proposed) => commands.decode(proposed),
+    mayHoldInherited: schemaOf(commands) === undefined ? () => true : mentionsInherited,
     describe: failureOf,
     warnOnce,
   }

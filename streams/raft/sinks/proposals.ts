@@ -38,6 +38,8 @@ export interface ProposalsOptions<R = unknown> {
   readonly forwards?: { readonly maxCommands: number; readonly maxBytes: number } | undefined
   /** The longest time that a proposal waits while no leader is known. Then it is `NotLeader`. Default 0. */
   readonly leaderWaitMs?: number | undefined
+  /** @internal True if `leaderWaitMs` counts only during a planned change of the leader. */
+  readonly waitsOnlyByPlan?: boolean | undefined
   /** @internal True if proposals should wait for the leader after that of this term. */
   readonly isLeaderClosing?: ((term: number) => boolean) | undefined
   /** @internal The term in which a proposal that is made now must stay, or null. */
@@ -115,6 +117,7 @@ export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => 
     'result$',
     'forwards',
     'leaderWaitMs',
+    'waitsOnlyByPlan',
     'isLeaderClosing',
     'termOfWork',
     'mayPassOn',
@@ -140,6 +143,8 @@ class Clients<R> {
   #pending = 0
   readonly #ended = { applied: 0, refused: 0, indeterminate: 0 }
   #server: Server | null = null
+  /** The last term whose leader this server has known. */
+  #ledTerm = 0
   #out: Subscriber<RaftEvent> | null = null
   #turn: Subscription | undefined
 
@@ -235,7 +240,9 @@ class Clients<R> {
   }
 
   #mustWait(): boolean {
-    return this.#leaderless.isEnabled && this.#server !== null && this.#lacksLeader(this.#server)
+    const { waitsOnlyByPlan = false, isLeaderClosing, mayPassOn } = this.options
+    if (!this.#leaderless.isEnabled || this.#server === null || !this.#lacksLeader(this.#server)) return false
+    return !waitsOnlyByPlan || isLeaderClosing?.(this.#ledTerm) === true || mayPassOn?.() === true
   }
 
   #lacksLeader(server: Server): boolean {
@@ -256,6 +263,7 @@ class Clients<R> {
   #onState(now: Server): void {
     const before = this.#server
     this.#server = now
+    if (leaderOf(now) !== null) this.#ledTerm = now.currentTerm
     if (before === null) return
     if (now.commitIndex !== before.commitIndex) this.#appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.#appended.abandonUncommitted()

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, interval, last, mergeMap, NEVER, take } from 'rxjs'
+import { BehaviorSubject, interval, last, mergeMap, NEVER, take, tap } from 'rxjs'
 import type { ConditionTag } from '../../../src/raft/conditions.js'
 import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/members/reports.js'
@@ -41,19 +41,64 @@ describe('close()', () => {
   })
 
   it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
-    const server = { forwardProposals: true, leaderWaitMs: 10_000 }
+    const server = { forwardProposals: true }
     const { elect, run, scheduler } = cluster({ seed, server, network: { delayMs: { min: seed, max: seed } } })
     const { leader, followers } = elect()
     const end$ = interval(1, scheduler).pipe(
-      take(300),
+      take(1_500),
       mergeMap((n) => followers[n % 2]!.propose('a').pipe(last())),
     )
     const ends = seen(end$, tagOf)
     run(50)
     leader.close()
-    run(400)
-    expect(new Set(ends)).toEqual(new Set(['Applied', '|']))
+    run(300)
     expect(now(leader.stopped$)).toEqual({ _tag: 'Closed' })
+    run(1_500)
+    expect(new Set(ends)).toEqual(new Set(['Applied', '|']))
+  })
+
+  it('of a busy leader on slow links fails none either, because both kinds of proposals end side by side', () => {
+    const server = { forwardProposals: true }
+    const { elect, run, scheduler } = cluster({ server, network: { delayMs: { min: 100, max: 100 } } })
+    const { leader, followers } = elect()
+    const end$ = interval(10, scheduler).pipe(
+      take(200),
+      tap(() => leader.propose('own')),
+      mergeMap((n) => followers[n % 2]!.propose('a').pipe(last())),
+    )
+    const ends = seen(end$, tagOf)
+    run(1_000)
+    leader.close()
+    run(5_000)
+    expect(new Set(ends)).toEqual(new Set(['Applied', '|']))
+  })
+})
+
+describe('with forwardProposals', () => {
+  it.each([1, 7, 40])('a transfer fails no proposal of any server, if one comes each %i ms', (everyMs) => {
+    const { elect, run, scheduler } = cluster({ server: { forwardProposals: true }, network: { delayMs: { min: 9, max: 9 } } })
+    const { leader, followers } = elect()
+    const end$ = interval(everyMs, scheduler).pipe(
+      take(Math.floor(1_500 / everyMs)),
+      mergeMap((n) => [leader, ...followers][n % 3]!.propose('a').pipe(last())),
+    )
+    const ends = seen(end$, tagOf)
+    run(50)
+    const transfer = seen(leader.transferLeadership(), tagOf)
+    run(300)
+    expect(transfer).toContain('Transferred')
+    run(1_500)
+    expect(new Set(ends)).toEqual(new Set(['Applied', '|']))
+  })
+
+  it('a proposal does not wait for a leader that is lost without a plan', () => {
+    const { elect, run } = cluster({ server: { forwardProposals: true } })
+    const { leader, followers } = elect()
+    for (const server of [leader, followers[1]!]) server.kill()
+    run(2_000)
+    const ends = seen(followers[0]!.propose('a'), tagOf)
+    run(1)
+    expect(ends).toEqual(['NotLeader', '|'])
   })
 })
 

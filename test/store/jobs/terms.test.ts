@@ -1,9 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { map, mergeMap, NEVER, of, timer } from 'rxjs'
+import { map, mergeMap, NEVER, of, Subject, timer } from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
+import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { type Command, decline, slice, table } from '../../../streams/store.js'
 import { last, record } from '../../kv/server/cluster.js'
-import { ids, running } from '../cluster.js'
+import { ids, running, storeCluster } from '../cluster.js'
 
 /* What the commands of jobs may do when a row or the lead moves under them. */
 
@@ -53,6 +55,21 @@ describe('a row that is renewed while its work runs', () => {
   it('gets the command of work that returns a stream, whose effect has happened', () => {
     expect(renewedDuring((id) => of(holds.noted(id)))).toMatchObject({ notes: ['a'], ends: ['Done'] })
   })
+})
+
+it('a renewal between two commands of a run keeps its row, also in the batch of the first', () => {
+  const { due, leader, run, state } = cluster()
+  const store = leader()
+  const dispatch = store.dispatch.bind(store)
+  store.dispatch = ((command: Command<never>, options: never) => {
+    const dispatched = dispatch(command, options)
+    if (holds.noted.match(command)) dispatch(holds.renewed('a'))
+    return dispatched
+  }) as never
+  const ends = due((id) => [holds.noted(id), holds.expired(id)])
+  store.dispatch(holds.held({ id: 'a', ms: 100 }))
+  run(2_000)
+  expect([state().rows.has('a'), state().notes, ends]).toEqual([true, ['a'], ['Done']])
 })
 
 it('the commands after the one that has finished a row still run', () => {
@@ -137,5 +154,41 @@ describe.each<[string, (store: ReturnType<ReturnType<typeof cluster>['leader']>)
     run(10_000)
     expect([sent, ends, later.values[0]?._tag]).toEqual([['a'], ['Done'], 'Reduced'])
     expect([last(leader().raft.role$), leader() === first]).toEqual(['Leader', false])
+  })
+})
+
+describe('while a leader waits for a long run', () => {
+  const waiting = () => {
+    const all = storeCluster({ holds }, { onTrouble: () => undefined })
+    const condition$ = new Subject<Condition | null>()
+    const conditions = new Map(ids.map((id) => [id, new Conditions()]))
+    for (const id of ids) all.make(id, {}, { shared: { conditions: conditions.get(id)! } }).start()
+    all.run(2_000)
+    const first = all.leader()
+    conditions.get(first.id)!.follow(condition$)
+    const work = ({ id }: { id: string }) => timer(8_000, all.scheduler).pipe(map(() => holds.expired(id)))
+    const ends = record(first.due('expire', { rows: (state) => state.holds.rows, at: 'until', work }).pipe(map(({ _tag }) => _tag)))
+    first.dispatch(holds.held({ id: 'a', ms: 0 }))
+    all.run(1_000)
+    return { ...all, first, ends, condition$ }
+  }
+
+  it('a hand-over whose cause has gone is called off', () => {
+    const { first, leader, ends, condition$, run } = waiting()
+    condition$.next({ _tag: 'NoRoomForSnapshot', message: 'The disk is nearly full.' })
+    run(1_000)
+    condition$.next(null)
+    first.dispatch(holds.held({ id: 'b', ms: 0 }))
+    run(20_000)
+    expect([leader().id, ends.values]).toEqual([first.id, ['Done', 'Done']])
+  })
+
+  it('a kill ends its transfer as Stopped', () => {
+    const { first, run } = waiting()
+    const transfer = record(first.raft.transferLeadership())
+    run(100)
+    first.kill()
+    run(100)
+    expect(transfer.values).toEqual([{ _tag: 'Stopped' }])
   })
 })

@@ -6,7 +6,7 @@ import { current, freeze } from 'immer'
 import * as t from 'io-ts'
 import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { toJson } from '../../../src/store/values/json.js'
-import { json, scanMachine } from '../../../streams/index.js'
+import { json, scanMachine, utf8 } from '../../../streams/index.js'
 import { answer, readSlice, slice, tableFrom } from '../../../streams/store.js'
 import { scanCluster } from '../../raft/scan/cluster.js'
 import { ids } from '../cluster.js'
@@ -141,16 +141,24 @@ describe('in a store', () => {
     expect(toJson(state)).toBe('{"counts":{"valueOf":1},"key":{"$bytes":"AQ=="}}')
   })
 
+  it('that holds for a name that the codec makes', () => {
+    const lowerCase = new t.Type('lowerCase', t.string.is, (text) => t.success(String(text).toLowerCase()), t.identity)
+    const one = slice({ name: 'one', initial: {}, reducers: (reducer) => ({ run: reducer(lowerCase, count) }) })
+    const root = new RootReducer({ one })
+    expect(toJson(root.reduce(root.initial, one.run('Constructor'), 1).state)).toBe('{"one":{"constructor":1}}')
+  })
+
   it('an entry that each replica reduces applies as in former releases', () => {
     expect(inStore({ has: false }, (draft, name) => void (draft.has = name in draft), 'toString', { logFormat: 3 })).toEqual({ has: true })
   })
 })
 
 describe.each([inScan, inStore])('%p', (run) => {
-  it('finds the name as a key of the command, and in its own records', () => {
+  it('finds the name as a key of the command, and leaves the command as it is', () => {
     const merge: Reducer = (counts, { added }) => Object.keys(added).forEach((name) => count(counts, name))
     expect(JSON.stringify(run({}, merge, { added: { valueOf: 1 } }))).toBe('{"valueOf":1}')
-    expect(run(1, (_, { prices: given, name }) => given[name] ?? 0, { prices: {}, name: 'toString' })).toBe(0)
+    const stored = run([], (list, command) => void list.push(Object.freeze(command)), { job: 'constructor' })
+    expect([stored, hasTrace(stored)]).toEqual([[{ job: 'constructor' }], false])
   })
 
   it.each<Reducer>([
@@ -183,6 +191,14 @@ describe('in a scan', () => {
     deploy({ stateMachine: counting })
     send(1, ['constructor', 'constructor', '__proto__'])
     expect(values().map((value) => JSON.stringify(value))).toEqual(ids.map(() => '{"constructor":2}'))
+  })
+
+  it('that holds for a name that only the codec can read', () => {
+    const { deploy, send, values } = scanCluster()
+    const codec = { encode: (name: string) => utf8.encode(name).reverse(), decode: (data: Uint8Array) => utf8.decode(data.toReversed()) }
+    deploy({ stateMachine: counting, codec })
+    send(0, ['valueOf'])
+    expect(JSON.stringify(values()[0])).toBe('{"valueOf":1}')
   })
 
   it('an entry that each server reduces applies as in former releases', () => {

@@ -2,6 +2,7 @@ import type { SchedulerLike } from 'rxjs'
 import { escapeMark } from '../../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import { type Aborted, onlySignal, type Signal, signalIn, type WaitOptions } from '../../../base/abort.js'
+import { outsideRequests } from '../../../base/asyncContext.js'
 import type { CallHandle, CallKind } from '../../../base/callHandle.js'
 import { byteArray, fn, oneOf, optional } from '../../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../../sinks/membershipProgress.js'
@@ -97,7 +98,12 @@ export const callsOf = <C, R>(
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
-      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : plannedTransfer(id))
+      const begin = (): LeadershipTransfer => {
+        const progress = new LeadershipTransfer()
+        if (hasStopped()) return asStopped(progress)
+        outsideRequests(() => plannedTransfer(id).subscribe((event) => progress.tell(event)))
+        return progress
+      }
       return call(signal, transferKind, begin)
     },
     ask: (to: string, question: Uint8Array) => {

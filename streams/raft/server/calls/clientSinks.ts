@@ -6,6 +6,7 @@ import { reads, type ReadsSink } from '../../sinks/reads.js'
 import { transfers, type TransfersSink } from '../../sinks/transfer.js'
 import type { ServerConfig } from '../contract/config.js'
 import type { HandOver } from '../lead/handOver.js'
+import { type Holding, noHolding } from '../lead/holding.js'
 import type { Leaver } from '../lead/leave.js'
 import { type PlannedTransfer, plannedTransferOf, withResignations } from '../lead/plannedChanges.js'
 import { leasing } from '../lead/leasing.js'
@@ -35,7 +36,7 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
   const proposalsOf = wiring.scan?.proposals ?? proposals
   const mayPassOn = (): boolean => holding.isTransferring() && !work.hasBoundCalls
-  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: holding.isHeld, mayPassOn }
+  const forwarding = { forwards: forwardsOf(tuning), ...waitOf(config, holding), isLeaderClosing: holding.isHeld, mayPassOn }
   const leases = leasing(tuning, scheduler)
   const calls = {
     proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: work.termOfWork, ...forwarding }),
@@ -55,6 +56,15 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   ]
   return { ...calls, plannedTransfer, sinks, constants: leases.constants }
 }
+
+/** A planned change takes three election timeouts at most. Without `leaderWaitMs`, proposals wait only for such a one. */
+const waitOf = <C, R>(
+  { leaderWaitMs, tuning }: ServerConfig<C, R>,
+  holding: Holding,
+): Pick<ProposalsOptions, 'leaderWaitMs' | 'waitsOnlyByPlan'> =>
+  leaderWaitMs !== undefined || holding === noHolding
+    ? { leaderWaitMs }
+    : { leaderWaitMs: 4 * tuning.electionTimeoutMs.max, waitsOnlyByPlan: true }
 
 /** The bounds of a batch that a follower forwards, if it may. */
 const forwardsOf = (tuning: Tuning): ProposalsOptions['forwards'] =>

@@ -12,6 +12,7 @@ import {
   takeUntil,
   timer,
 } from 'rxjs'
+import type { Purpose } from '../../../../src/raft/beside/leaving.js'
 import type { Condition } from '../../../../src/raft/conditions.js'
 import { slackOfCall } from '../../../../src/raft/lag.js'
 import { leads } from '../../../../src/raft/state/server.js'
@@ -62,14 +63,15 @@ export const settleAroundWork = (work: LeaderWork, isBusy: () => boolean, schedu
  * stretches those two timeouts, but only into time that finishing has left.
  *
  *   finish     -^--|               the work and the runs of jobs end (lead/leave.ts), and then a store's commands
- *   settle     ----^--|            the proposals and reads in flight end, then all work, then the forwarded proposals
+ *   settle     ----^--|            the own and the forwarded calls in flight end side by side, and then all work
  *   hand over  -------^--|         a leader spares the others an election timeout (thesis §3.10)
  *   linger     ----------^--|      a voter stays for the last commands of others that close too
  *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
  */
 export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lifecycle }: ClosingParts<R>): Closing => {
   const { id, wiring, conditions, state$, tuning, scheduler } = config
-  const { work } = leaver
+  const { work, holding } = leaver
+  const purpose: Purpose = { _tag: 'Close' }
   const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
@@ -89,6 +91,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lif
   const settling$ = new Subject<void>()
   const settle$ = enter('settling', () => {
     settling$.next()
+    holding.announce(purpose)
     return settleAroundWork(work, isBusy, scheduler)
   })
   const leave$ = enter('finishing', () => {
@@ -96,7 +99,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lif
     if (wiring.store === undefined) conditions.follow(closingCondition(id))
     work.finish(scheduler.now() + drainMsOf(wiring) + (wiring.store === undefined ? 0 : calmMs))
     const calls$ = concat(wiring.store?.commandsEnded$ ?? EMPTY, settle$)
-    return concat(leave(leaver, { _tag: 'Close' }, calls$).pipe(takeUntil(settling$.pipe(switchMap(() => timeout(2))))), endOf(work))
+    return concat(leave(leaver, purpose, calls$).pipe(takeUntil(settling$.pipe(switchMap(() => timeout(2))))), endOf(work))
   })
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)

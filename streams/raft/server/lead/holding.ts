@@ -17,6 +17,8 @@ import { settle } from '../life/settle.js'
 
 /** How all servers hold their proposals while the leader leaves (src/raft/beside/leaving.ts). */
 export interface Holding extends Protocol {
+  /** Begins the hold ahead of `holdProposals`. */
+  readonly announce: (purpose: Purpose) => void
   /** Holds new proposals, and answers once, when those in flight have ended. */
   readonly holdProposals: (purpose: Purpose) => Observable<Answer>
   /** Ends the hold of a transfer that has failed. */
@@ -36,6 +38,7 @@ export const holdingOf = <C, R>(config: ServerConfig<C, R>): Holding =>
     : noHolding
 
 export const noHolding: Holding = {
+  announce: () => undefined,
   holdProposals: () => of(proceed),
   endTransfer: () => undefined,
   afterRefusal: () => EMPTY,
@@ -52,6 +55,7 @@ const createHolding = (context: ServerContext): Holding => {
   return {
     ...hold,
     message$,
+    announce: (purpose) => void dispatch({ _tag: 'Asked', purpose }),
     holdProposals: (purpose) => {
       let answer = proceed
       // A server that has stopped takes no step.

@@ -1,28 +1,13 @@
-import {
-  concatMap,
-  defer,
-  EMPTY,
-  filter,
-  map,
-  merge,
-  type Observable,
-  of,
-  switchMap,
-  takeUntil,
-  takeWhile,
-  tap,
-  timeout,
-  timer,
-} from 'rxjs'
+import { concatMap, defer, EMPTY, filter, map, merge, Observable, of, switchMap, takeUntil, takeWhile, tap, timeout, timer } from 'rxjs'
 import type { Purpose } from '../../../../src/raft/beside/leaving.js'
 import type { RaftEvent, RequestId } from '../../../../src/raft/event.js'
 import { losesVoteBy, targetOf } from '../../../../src/raft/foresight.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { timeoutsOf } from '../../../../src/raft/lag.js'
-import { outsideRequests } from '../../../base/asyncContext.js'
 import { present } from '../../../base/rx/present.js'
 import { type Sink, sinkOf } from '../../loop/sink.js'
-import { LeadershipTransfer, type TransferEvent } from '../../sinks/leadershipTransfer.js'
+import type { TransferEvent } from '../../sinks/leadershipTransfer.js'
+import { stopped } from '../../sinks/stopped.js'
 import type { Transfer } from '../contract/wiring.js'
 import { leave, type Leaver } from './leave.js'
 
@@ -47,29 +32,37 @@ const boundCalls = ({ work, state$, scheduler }: Leaver): Observable<unknown> =>
 /** After the other events, the end of the lead ends the pause. */
 const hasFailed = ({ _tag }: TransferEvent): boolean => !['Started', 'Transferred', 'OtherLeader', 'Indeterminate'].includes(_tag)
 
-export type PlannedTransfer = (to: NodeId | null, isUrgent?: boolean) => LeadershipTransfer
+/** It is cold. Its subscriber can call it off while it waits for the work and the runs, and not later. */
+export type PlannedTransfer = (to: NodeId | null, isUrgent?: boolean) => Observable<TransferEvent>
 
 /** A transfer that Raft would refuse does not disturb the work. */
 export const plannedTransferOf =
   (leaver: Leaver, transfer: Transfer): PlannedTransfer =>
-  (to, isUrgent) => {
-    const { work, holding, state$, scheduler } = leaver
-    if (state$.current === null || targetOf(state$.current, to, scheduler.now()) === null) return transfer(to)
-    const purpose: Purpose = { _tag: 'Transfer', to }
-    const progress = new LeadershipTransfer()
-    const event$ = leave(leaver, purpose, boundCalls(leaver), isUrgent).pipe(
-      concatMap((answer): Observable<TransferEvent> => (answer._tag === 'Transferring' ? of(answer) : transfer(to))),
-    )
-    outsideRequests(() =>
-      event$.subscribe((event) => {
-        // The hold ends before the caller learns of a failure, so that the caller can try again at once.
-        if (event._tag !== 'Started') holding.endTransfer(purpose)
-        progress.tell(event)
-        if (hasFailed(event)) work.resume(purpose)
-      }),
-    )
-    return progress
-  }
+  (to, isUrgent) =>
+    new Observable((subscriber) => {
+      const { work, holding, state$, scheduler } = leaver
+      if (state$.current === null || targetOf(state$.current, to, scheduler.now()) === null) return transfer(to).subscribe(subscriber)
+      const purpose: Purpose = { _tag: 'Transfer', to }
+      let isDrained = false
+      const calls$ = boundCalls(leaver).pipe(tap({ subscribe: () => (isDrained = true) }))
+      const transfer$ = defer(() => (state$.current === null ? of(stopped) : transfer(to)))
+      const running = leave(leaver, purpose, calls$, isUrgent)
+        .pipe(concatMap((answer): Observable<TransferEvent> => (answer._tag === 'Transferring' ? of(answer) : transfer$)))
+        .subscribe({
+          next: (event) => {
+            // The hold ends before the caller learns of a failure, so that the caller can try again at once.
+            if (event._tag !== 'Started') holding.endTransfer(purpose)
+            subscriber.next(event)
+            if (hasFailed(event)) work.resume(purpose)
+          },
+          complete: () => subscriber.complete(),
+        })
+      return () => {
+        if (isDrained) return
+        running.unsubscribe()
+        work.resume(purpose)
+      }
+    })
 
 /** Wraps the sink `membership`. The leader's own removal or demotion waits until it may leave, and so do later changes. */
 export const withResignations = (members: Sink, leaver: Leaver, transfer: Transfer): Sink =>

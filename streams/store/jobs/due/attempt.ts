@@ -41,8 +41,7 @@ export interface AttemptContext {
 
 /**
  * Runs work, and dispatches its commands one after the other. Emits once, at the end: its failure, or null.
- * Work that returns its commands at once has had no effect, so they are dropped if the row's time has moved. Once one
- * of them has moved that time, the later ones follow in any case.
+ * Work that returns its commands at once has had no effect, so they are dropped if the row's time has moved.
  */
 export const attempt = (
   work: (signal: HostSignal) => unknown,
@@ -73,7 +72,6 @@ export const attempt = (
         tap((event) => {
           if (event._tag !== 'Reduced' && (event._tag !== 'Declined' || isDue())) throw new DispatchError(event)
           isDropped = event._tag === 'Declined' && event.reason === noLongerDue
-          ifDue &&= isDue()
         }),
         catchError((error: unknown) => {
           ofCommand = { error, unsent: [command] }
@@ -81,6 +79,7 @@ export const attempt = (
         }),
       )
     }
+    // A retry gets the commands in the kind in which the work has given them: at once, or as a stream.
     const failureOfCommand = (): Failure | undefined => (ifDue ? ofCommand : ofCommand && { ...ofCommand, unsent: from(ofCommand.unsent) })
     return concat(
       command$.pipe(concatMap(send), ignoreElements()),

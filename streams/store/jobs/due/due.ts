@@ -197,13 +197,18 @@ const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, sc
 /** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */
 const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: DueContext): AttemptContext['dispatch'] => {
   const { dispatch, runs, term, scheduler } = context
-  const precondition = (state: State): boolean => {
+  const holds = (state: State): boolean => {
     const table = partAt(state, path)
     return isTable(table) && [fieldOf(table[internals].rowAt(id), field)].flat().includes(at)
   }
+  // Once a command of this run has moved the time, the later ones follow in any case.
+  let isFinished = false
+  const precondition = { holds, after: (state: State) => (isFinished = !holds(state)) }
   // A signal binds the command, because the store's public `dispatch` takes it.
   const send: AttemptContext['dispatch'] = (command, ifDue) =>
-    ifDue ? dispatch(command, { signal: runs.bind(new AbortController().signal, { term, precondition }) }) : dispatch(command)
+    ifDue && !isFinished
+      ? dispatch(command, { signal: runs.bind(new AbortController().signal, { term, precondition }) })
+      : dispatch(command)
   return (...args) => (Math.floor(wallNowOf(scheduler)()) > at ? send(...args) : timer(1, scheduler).pipe(mergeMap(() => send(...args))))
 }
 
