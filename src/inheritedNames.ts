@@ -1,5 +1,4 @@
 import { isDraft } from 'immer'
-import { classOf } from './options/kind.js'
 import { decodeUtf8 } from './platform.js'
 import { unfrozenCopy } from './records.js'
 
@@ -57,11 +56,8 @@ class GuardedRun {
   constructor(private readonly names: Set<unknown>) {}
 
   readonly guard: Guard = <T>(value: T): T => {
-    if (!(isContainer(value) || isCollection(value)) || this.#adopted.has(value) || this.#originals.has(value)) return value
-    const proxy = this.#proxies.get(value) ?? this.#proxyOf(value as Fields)
-    this.#proxies.set(value, proxy)
-    this.#originals.set(proxy, value)
-    return proxy as T
+    if (typeof value !== 'object' || value === null) return value
+    return (this.#proxies.get(value) ?? this.#guardAnew(value)) as T
   }
 
   /** Takes a value from the reducer. Returns what the state gets for it. */
@@ -88,20 +84,30 @@ class GuardedRun {
       if (isRecord(value) && Object.getPrototypeOf(value) === this.#prototype) Reflect.setPrototypeOf(value, Object.prototype)
   }
 
-  /** A proxy of a frozen object must give its very parts, so it stands before a copy. */
-  #proxyOf(value: Fields): object {
-    const isHidden = (key: PropertyKey): boolean => this.names.has(key) && isRecord(value) && !Object.hasOwn(value, key)
-    return new Proxy(Object.isFrozen(value) && isContainer(value) ? unfrozenCopy(value) : value, {
+  #guardAnew(value: object): object {
+    const kind = this.#adopted.has(value) || this.#originals.has(value) ? null : kindOf(value)
+    if (kind === null) return value
+    // A proxy of a frozen object must give its very parts, so it stands before a copy.
+    const target = kind !== 'Collection' && !Object.isExtensible(value) ? unfrozenCopy(value) : value
+    const proxy = new Proxy(target as Fields, this.#handlerOf(value as Fields, kind))
+    this.#proxies.set(value, proxy)
+    this.#originals.set(proxy, value)
+    return proxy
+  }
+
+  #handlerOf(value: Fields, kind: Kind): ProxyHandler<Fields> {
+    const isHidden = (key: PropertyKey): boolean => kind === 'Record' && this.names.has(key) && !Object.hasOwn(value, key)
+    return {
       get: (target, key): unknown => {
         if (isHidden(key)) return undefined
         const part = value[key]
-        if (typeof part === 'function') return isCollection(value) && key !== 'constructor' ? this.#method(value, part as Method) : part
-        return typeof key === 'symbol' || Object.isFrozen(target) ? part : this.guard(part)
+        if (typeof part === 'function') return kind === 'Collection' && key !== 'constructor' ? this.#method(value, part as Method) : part
+        return typeof key === 'symbol' || (target !== value && Object.isFrozen(target)) ? part : this.guard(part)
       },
       has: (_, key) => !isHidden(key) && key in value,
       set: (_, key, part) => Reflect.set(value, this.#checked(key), this.adopt(part)),
       deleteProperty: (_, key) => Reflect.deleteProperty(value, key),
-    })
+    }
   }
 
   /** A table or a `Map` gives its rows as results, and to callbacks. */
@@ -148,12 +154,17 @@ const partsOf = (value: unknown): Iterable<unknown> => {
   return isContainer(value) ? Object.values(value) : []
 }
 
-/** True for what a literal makes, in any realm. */
-const isRecord = (value: unknown): value is Fields =>
-  classOf(value) === 'Object' && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !isCollection(value)
+/** A record is what a literal makes, in any realm. A collection is a table, a `Map`, a `Set`, or an iterator. */
+type Kind = 'Record' | 'Array' | 'Collection'
+
+/** Null for a value whose parts need no guard, such as bytes or a `Date`. */
+const kindOf = (value: unknown): Kind | null => {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return null
+  if (Array.isArray(value)) return 'Array'
+  if (Symbol.iterator in value) return 'Collection'
+  return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null ? 'Record' : null
+}
+
+const isRecord = (value: unknown): value is Fields => kindOf(value) === 'Record'
 
 const isContainer = (value: unknown): value is Fields => Array.isArray(value) || isRecord(value)
-
-/** True for a table, a `Map`, a `Set`, and their iterators. */
-const isCollection = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value) && Symbol.iterator in value

@@ -1,7 +1,7 @@
-import { lazy } from '../../lazy.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { type FormatRules, supports } from '../format/formats.js'
 import { type Contents, headOfEntry, type Index, jsonOfLine } from '../rows/contents.js'
+import { lineAt } from '../rows/deferred.js'
 import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead, valueAt } from '../rows/entries.js'
 import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
@@ -17,18 +17,25 @@ const checkRow = ({ counted: { indexes } }: Contents, line: string, countsNulls 
   if (fields !== undefined) throw oversized(headOfLine(line), fields)
 }
 
-/** The same for a command that only the leader reduces. An index would miss the row by its second array. */
+/**
+ * The same for a command that only the leader reduces. An index would miss the row by the items of a second array. A
+ * row that has such items already stays writable, or no command could finish its due work.
+ */
 const checkNewRow = (contents: Contents, line: string): void => {
   checkRow(contents, line, true)
   if (line.indexOf('[') === line.lastIndexOf('[')) return
-  const row = lazy((): unknown => JSON.parse(jsonOfLine(line)))
-  for (const { name, fields } of contents.indexes) {
-    const arrays = fields.length === 1 ? [] : fields.filter((field) => Array.isArray(valueAt(row(), field)))
-    if (arrays.length > 1)
+  for (const { name, fields } of contents.indexes)
+    if (hasSecondArray(fields, line) && !hasSecondArray(fields, lineAt(contents.rows, headOfLine(line))))
       throw new TypeError(
-        `The index ${name} takes an array in only one field, and a row has one in ${arrays.join(' and ')}: make an index for each.`,
+        `The index ${name} takes an array in only one of ${fields.join(', ')}, and a row has two: make an index for each.`,
       )
-  }
+}
+
+const hasSecondArray = (fields: Fields, line: string | undefined): boolean => {
+  if (fields.length === 1 || line === undefined) return false
+  const row: unknown = JSON.parse(jsonOfLine(line))
+  const [, ...later] = fields.map((field) => valueAt(row, field)).filter((value) => Array.isArray(value))
+  return later.some(({ length }) => length > 0)
 }
 
 /** In a former format each replica reduces, so a command that applied then must apply now. */

@@ -1,5 +1,4 @@
 import { BehaviorSubject, defer, filter, finalize, type MonoTypeOperatorFunction, type Observable, take, tap } from 'rxjs'
-import type { HostSignal } from '../../base/abort.js'
 import { printable } from '../../base/text/printable.js'
 import type { Binding } from '../dispatch/outbox.js'
 import { messageOf } from '../../../src/thrown.js'
@@ -15,14 +14,14 @@ export class Runs {
     take(1),
   )
 
-  /** Binds each command that gets this signal. Returns the signal. */
-  bind(signal: HostSignal, binding: Binding): HostSignal {
-    this.#bindings.set(signal, binding)
-    return signal
+  /** Binds each command whose `dispatch` gets this signal, or these options. Returns them. */
+  bind<Given extends object>(given: Given, binding: Binding): Given {
+    this.#bindings.set(given, binding)
+    return given
   }
 
-  bindingOf(signal: object | undefined): Binding | undefined {
-    return signal && this.#bindings.get(signal)
+  bindingOf(options: { readonly signal?: object | undefined } | undefined): Binding | undefined {
+    return options && this.#bindings.get(options.signal ?? options)
   }
 
   /** Counts a run, which emits only its end. Calls `onCutOff` if it is unsubscribed before that. */

@@ -59,15 +59,16 @@ describe('close()', () => {
 
   it('of a busy leader on slow links fails none either, because both kinds of proposals end side by side', () => {
     const server = { forwardProposals: true }
-    const { elect, run, scheduler } = cluster({ server, network: { delayMs: { min: 100, max: 100 } } })
+    const { elect, run, scheduler } = cluster({ server, network: { delayMs: { min: 120, max: 120 } }, storage: { writeMs: 20 } })
     const { leader, followers } = elect()
-    const end$ = interval(10, scheduler).pipe(
-      take(200),
+    run(2_000)
+    const end$ = interval(20, scheduler).pipe(
+      take(90),
       tap(() => leader.propose('own')),
       mergeMap((n) => followers[n % 2]!.propose('a').pipe(last())),
     )
     const ends = seen(end$, tagOf)
-    run(1_000)
+    run(600)
     leader.close()
     run(5_000)
     expect(new Set(ends)).toEqual(new Set(['Applied', '|']))

@@ -124,9 +124,15 @@ describe('a row with arrays in two fields of one index', () => {
 
   it.each([issues.put(row), issues.replaced(null)])('is refused in a new command $type, and not in one of a former format', (command) => {
     expect(problemOf(command)).toBe(
-      'The index board takes an array in only one field, and a row has one in labels and people: make an index for each.',
+      'The index board takes an array in only one of labels, people, and a row has two: make an index for each.',
     )
     expect([problemOf(command, 3), problemOf(issues.put({ ...row, people: '[ann]' }))]).toEqual([null, null])
+  })
+
+  it('is accepted if the second array is empty, or if the row has had both before', () => {
+    const stored = root.reduce(root.initial, issues.put(row), 1, { ...newestRules, logFormat: 3 }).state
+    const again = root.reduce(stored, issues.put({ ...row, labels: ['idea'] }), 1)
+    expect([problemOf(issues.put({ ...row, people: [] })), again.problem]).toEqual([null, null])
   })
 })
 

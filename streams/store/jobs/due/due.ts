@@ -40,7 +40,7 @@ import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
 export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncContext'> {
-  readonly dispatch: (command: Command, options?: { readonly signal: HostSignal }) => Observable<DispatchEvent>
+  readonly dispatch: (command: Command, options?: object) => Observable<DispatchEvent>
   readonly term: number
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
@@ -202,13 +202,10 @@ const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: Du
     return isTable(table) && [fieldOf(table[internals].rowAt(id), field)].flat().includes(at)
   }
   // Once a command of this run has moved the time, the later ones follow in any case.
-  let isFinished = false
-  const precondition = { holds, after: (state: State) => (isFinished = !holds(state)) }
-  // A signal binds the command, because the store's public `dispatch` takes it.
+  let left: State | undefined
+  const precondition = { holds, after: (state: State) => (left = state) }
   const send: AttemptContext['dispatch'] = (command, ifDue) =>
-    ifDue && !isFinished
-      ? dispatch(command, { signal: runs.bind(new AbortController().signal, { term, precondition }) })
-      : dispatch(command)
+    ifDue && (left === undefined || holds(left)) ? dispatch(command, runs.bind({}, { term, precondition })) : dispatch(command)
   return (...args) => (Math.floor(wallNowOf(scheduler)()) > at ? send(...args) : timer(1, scheduler).pipe(mergeMap(() => send(...args))))
 }
 
