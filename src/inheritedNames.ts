@@ -46,7 +46,7 @@ class GuardedRun {
   readonly #proxies = new Map<unknown, object>()
   readonly #originals = new Map<unknown, object>()
   readonly #adopted = new Set<unknown>()
-  /** Stands in for `Object.prototype`. Libraries ask it for its `constructor`, so it hides a name only from its heirs. */
+  /** Stands in for `Object.prototype`. Libraries ask it for its `constructor`, so only its heirs lack a name. */
   readonly #prototype: object = new Proxy<Fields>(Object.prototype as Fields, {
     get: (target, key, heir): unknown => (heir !== this.#prototype && this.names.has(key) ? undefined : Reflect.get(target, key, heir)),
     has: (target, key) => !this.names.has(key) && key in target,

@@ -5,9 +5,9 @@ import type { ArchiveHealth } from './archive/health.js'
 import type { ReplicaHealth } from './health.js'
 
 /*
- * The operators' probes need no login, so they quote no key or value of users. The error of a codec, a migration, a state
- * machine or a sink may quote both, and so may a path into the state. No filter can tell which words those are. So a
- * probe gets fixed sentences, and `health()`, `rxraft status` and the log keep the details.
+ * The operators' probes need no login, so they quote no key or value of users. The error of a codec, a migration, a
+ * state machine or a sink may quote both, and so may a path into the state. No filter can tell which words those are.
+ * So a probe gets fixed sentences, and `health()`, `rxraft status` and the log keep the details.
  */
 
 const details = 'The log of the replica has the details.'

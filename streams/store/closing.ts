@@ -17,7 +17,7 @@ export interface StoreClosingParts {
 }
 
 export interface StoreClosing {
-  /** Stops the jobs and refuses new commands. Those in flight end, unless no leader is known for two election timeouts. */
+  /** Stops the jobs and refuses new commands. Those in flight end, unless two election timeouts find no leader. */
   readonly commandsEnded$: Observable<unknown>
   readonly close: () => Observable<StopReason>
   /** The `close` of `store.raft`. It begins the same stages, and its result does not wait for `afterStop$`. */

@@ -3,7 +3,7 @@ import { printable } from '../../base/text/printable.js'
 import type { Binding } from '../dispatch/outbox.js'
 import { messageOf } from '../../../src/thrown.js'
 
-/** The runs of a store's schedules and due rows, which a leader lets end before it leaves (raft/server/lead/leave.ts). */
+/** The runs of a store's schedules and due rows, which a leader lets end before it leaves (`leave.ts`). */
 export class Runs {
   readonly #count$ = new BehaviorSubject(0)
   readonly #bindings = new WeakMap<object, Binding>()

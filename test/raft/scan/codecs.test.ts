@@ -216,10 +216,11 @@ describe('the fields that a codec does not know', () => {
   })
 
   it('stay if only an uncommitted entry has them, without leaderNoop', () => {
-    const { deploy, send, values } = scanCluster({ delayMs: { min: 5, max: 5 } })
+    const { deploy, run, send, values } = scanCluster({ delayMs: { min: 5, max: 5 } })
     deploy(wide)
     expect(send(0, [{ ann }], 9)).toMatchObject([{ _tag: 'Appended' }])
     deploy((i) => ({ ...(i === 2 ? wide : narrow), leaderNoop: false }))
+    run(600) // The transfer to n1 waits in vain for that entry to commit.
     send(0, [{ bob }])
     expect(values()[2]).toEqual({ users: { ann, bob } })
   })
@@ -375,8 +376,10 @@ describe('a leader whose `encode` begins to throw for its own state', () => {
     run(1_000)
     send(0, [{ eve: bob }, { bad: { plan: 5 } }])
     key.isLost = true
-    expect(send(0, [{ bob }], 5_000)).not.toMatchObject([{ _tag: 'Threw' }])
-    expect(conditions.all).toMatchObject([{ _tag: 'Unwritable', message: expect.stringContaining('The key is not available') }])
+    const shown: unknown[] = []
+    conditions.all$.subscribe((all) => shown.push(...all))
+    expect(send(0, [{ bob }], 5_000)).toMatchObject([{ _tag: 'Applied' }])
+    expect(shown).toMatchObject([{ _tag: 'Unwritable', message: expect.stringContaining('The key is not available') }])
     expect([leader()?.id === 'n1', send(1, [{ bob }])]).toMatchObject([false, [{ _tag: 'Applied' }]])
     expect(stored()).toEqual({ users: { ann, eve: bob, bob } })
   })

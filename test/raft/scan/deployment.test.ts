@@ -174,6 +174,7 @@ describe('a server whose codec cannot decode the state', () => {
   it('passes the lead on until a server has it that can', () => {
     const { servers, run, leader, send } = mixed()
     const transfer = servers[0]!.transferLeadership('n2')
+    while (now(transfer)?._tag !== 'Started') run(1)
     run(50)
     expect([now(transfer), ...send(1, ['red'], 3_000)]).toMatchObject([{ _tag: 'Transferred' }, { _tag: 'Applied' }])
     expect(leader()?.id).toBe('n1')

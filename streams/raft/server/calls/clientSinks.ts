@@ -57,7 +57,7 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   return { ...calls, plannedTransfer, sinks, constants: leases.constants }
 }
 
-/** A planned change takes three election timeouts at most. Without `leaderWaitMs`, proposals wait only for such a one. */
+/** A planned change takes three election timeouts at most. Without `leaderWaitMs`, proposals wait only for that. */
 const waitOf = <C, R>(
   { leaderWaitMs, tuning }: ServerConfig<C, R>,
   holding: Holding,

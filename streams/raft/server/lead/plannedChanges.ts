@@ -64,7 +64,7 @@ export const plannedTransferOf =
       }
     })
 
-/** Wraps the sink `membership`. The leader's own removal or demotion waits until it may leave, and so do later changes. */
+/** Wraps the sink `membership`. The leader's own removal or demotion waits until it may leave, as do later changes. */
 export const withResignations = (members: Sink, leaver: Leaver, transfer: Transfer): Sink =>
   sinkOf(['ConfigurationAppended', 'MembershipRefused'], (effect$, state$) => {
     const { work, holding, scheduler } = leaver
