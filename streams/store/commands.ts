@@ -64,7 +64,7 @@ export const createCommands = (
       // A command with an origin is not one of the work.
       if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor) as Dispatched<V, E>
       const term = work.termOfWork()
-      const binding = runs.bindingOf(callOptions) ?? (term === null ? undefined : { term })
+      const binding = runs.bindingOf(signal ?? command) ?? (term === null ? undefined : { term })
       return work.track(outbox.add(valid, signal, user, madeFor, binding), binding !== undefined) as Dispatched<V, E>
     }
   const onStart = (): void => {

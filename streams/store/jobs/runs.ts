@@ -14,14 +14,14 @@ export class Runs {
     take(1),
   )
 
-  /** Binds each command whose `dispatch` gets this signal, or these options. Returns them. */
+  /** Binds this command, or each command that gets this signal. Returns what it is given. */
   bind<Given extends object>(given: Given, binding: Binding): Given {
     this.#bindings.set(given, binding)
     return given
   }
 
-  bindingOf(options: { readonly signal?: object | undefined } | undefined): Binding | undefined {
-    return options && this.#bindings.get(options.signal ?? options)
+  bindingOf(given: object): Binding | undefined {
+    return this.#bindings.get(given)
   }
 
   /** Counts a run, which emits only its end. Calls `onCutOff` if it is unsubscribed before that. */

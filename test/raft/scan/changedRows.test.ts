@@ -106,7 +106,8 @@ describe.each([
 
   it('is checked in slices by a new leader, whose commands wait, and who stays', () => {
     const { servers, send, run, checks, leader } = filled(0.1)
-    servers[0]!.transferLeadership('n2')
+    const transfer = servers[0]!.transferLeadership('n2')
+    while (now(transfer)?._tag !== 'Started') run(1)
     run(100)
     const term = now(servers[1]!.state$)!.currentTerm
     const proposal = servers[1]!.propose([7, 5])

@@ -13,7 +13,7 @@ describe('an operator', () => {
   const threeTimes = [1_000, 3_000, 5_000]
 
   it('removes a server, and none of the last two voters', () => {
-    const { faults, violation } = simulate(1, { servers: 3, plan: round('removeServer', 1, ...threeTimes) })
+    const { faults, violation } = simulate(2, { servers: 3, plan: round('removeServer', 1, ...threeTimes) })
     expect({ faults, violation }).toEqual({ faults: { removeServer: { asked: 1, effective: 1 } }, violation: null })
   })
 

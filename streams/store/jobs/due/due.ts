@@ -40,7 +40,7 @@ import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
 export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncContext'> {
-  readonly dispatch: (command: Command, options?: object) => Observable<DispatchEvent>
+  readonly dispatch: (command: Command) => Observable<DispatchEvent>
   readonly term: number
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
@@ -204,8 +204,10 @@ const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: Du
   // Once a command of this run has moved the time, the later ones follow in any case.
   let left: State | undefined
   const precondition = { holds, after: (state: State) => (left = state) }
+  // The runs may share one command, so a copy is bound. `dispatch` refuses what is not an object.
+  const bound = (command: Command): Command => (typeof command === 'object' ? runs.bind({ ...command }, { term, precondition }) : command)
   const send: AttemptContext['dispatch'] = (command, ifDue) =>
-    ifDue && (left === undefined || holds(left)) ? dispatch(command, runs.bind({}, { term, precondition })) : dispatch(command)
+    ifDue && (left === undefined || holds(left)) ? dispatch(bound(command)) : dispatch(command)
   return (...args) => (Math.floor(wallNowOf(scheduler)()) > at ? send(...args) : timer(1, scheduler).pipe(mergeMap(() => send(...args))))
 }
 
