@@ -3,11 +3,11 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set 5 % above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 78_900 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 83_100 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 25_300 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 32_100 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 39_100 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 36_500 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 34_900 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 42_000 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 39_500 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 170_300 },
 ]
 

@@ -64,7 +64,7 @@ describe('close()', () => {
     run(2_000)
     const end$ = interval(20, scheduler).pipe(
       take(90),
-      tap(() => leader.propose('own')),
+      tap(() => void leader.propose('own')),
       mergeMap((n) => followers[n % 2]!.propose('a').pipe(last())),
     )
     const ends = seen(end$, tagOf)

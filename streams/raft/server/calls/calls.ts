@@ -1,4 +1,4 @@
-import type { SchedulerLike } from 'rxjs'
+import type { Observable, SchedulerLike } from 'rxjs'
 import { escapeMark } from '../../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import { type Aborted, onlySignal, type Signal, signalIn, type WaitOptions } from '../../../base/abort.js'
@@ -6,7 +6,7 @@ import { outsideRequests } from '../../../base/asyncContext.js'
 import type { CallHandle, CallKind } from '../../../base/callHandle.js'
 import { byteArray, fn, oneOf, optional } from '../../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../../sinks/membershipProgress.js'
-import { LeadershipTransfer, transferKind } from '../../sinks/leadershipTransfer.js'
+import { LeadershipTransfer, type TransferEvent, transferKind } from '../../sinks/leadershipTransfer.js'
 import { Proposal, proposalKind } from '../../sinks/proposal.js'
 import type { ProposalsSink } from '../../sinks/proposals.js'
 import { Reading, readKind } from '../../sinks/reading.js'
@@ -98,12 +98,7 @@ export const callsOf = <C, R>(
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
-      const begin = (): LeadershipTransfer => {
-        const progress = new LeadershipTransfer()
-        if (hasStopped()) return asStopped(progress)
-        outsideRequests(() => plannedTransfer(id).subscribe((event) => progress.tell(event)))
-        return progress
-      }
+      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : started(plannedTransfer(id)))
       return call(signal, transferKind, begin)
     },
     ask: (to: string, question: Uint8Array) => {
@@ -111,6 +106,12 @@ export const callsOf = <C, R>(
       return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
     },
   } as Calls<R, C>
+}
+
+const started = (event$: Observable<TransferEvent>): LeadershipTransfer => {
+  const transfer = new LeadershipTransfer()
+  outsideRequests(() => event$.subscribe((event) => transfer.tell(event)))
+  return transfer
 }
 
 /** Makes the function that reports a proposal of this moment as abandoned. */
