@@ -39,8 +39,8 @@ export const withOwnKeys = (command: unknown, draft: unknown, reduce: (draft: un
 }
 
 /**
- * What the reducer reads from the state stands behind a proxy. What it brings itself keeps its identity, because the
- * reducer may go on using its variable. Such a record gets another prototype until the run ends.
+ * A proxy stands before each part of the state. A record of the reducer's own gets another prototype until the run
+ * ends. It must keep its identity, because the reducer may go on using its variable.
  */
 class GuardedRun {
   readonly #proxies = new Map<unknown, object>()

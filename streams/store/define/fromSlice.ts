@@ -92,8 +92,8 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
 }
 
 /**
- * Redux Toolkit shows its `extraReducers` to nobody. But it touches the state only if one of them takes the action. A
- * matcher that looks at the payload may take it too. The first touch throws, so no reducer of the user runs.
+ * A slice does not expose its `extraReducers`. But its reducer touches the state only if one of them takes the action.
+ * A matcher that looks at the payload may take it too. The first touch throws, so no reducer of the user runs.
  */
 const hasExtraReducer = (whole: CaseReducer, type: string, isOwn: boolean): boolean => {
   const { proxy: untouchable, revoke } = Proxy.revocable({}, {})
@@ -101,7 +101,7 @@ const hasExtraReducer = (whole: CaseReducer, type: string, isOwn: boolean): bool
   let reads = 0
   const action = {
     payload: untouchable,
-    /** The first read finds the slice's own reducer, and the later ones are those of matchers. */
+    /** The first read finds the slice's own reducer, and the matchers make the later reads. */
     get type(): string {
       return isOwn && reads++ === 0 ? '' : type
     },

@@ -19,7 +19,7 @@ export interface ProtocolContext {
 export interface RunningProtocol<State, Event, Effect = unknown> extends Protocol {
   readonly message$: Observable<Message>
   readonly state: () => State
-  /** Takes a step, performs its effects, and returns those that are no messages. Only a server that runs takes one. */
+  /** Takes a step if the server runs, and performs its effects. Returns them without the messages. */
   readonly dispatch: (event: Event) => ReadonlyArray<Effect>
 }
 

@@ -227,7 +227,7 @@ describe('the socket of the lock', () => {
 
   describe('that refuses through another device', () => {
     const container = { pid: gone, namespace: 'pid:[1]' }
-    /** A second mount shows a file on which nobody listens. */
+    /** Through a second mount, the socket refuses each connection. */
     const heldThrough = async (lock: string, change: Partial<Holder>) => {
       const holder = await held(lock, { device: '1', ...change })
       rmSync(join(dirname(lock), holder.socket))
