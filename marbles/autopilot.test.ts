@@ -45,7 +45,7 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
       leader$: of(null),
       configuration$: NEVER,
       readIndex: () => called('read', read$.pipe(tagged)),
-      changeMembership: () => called('repair', repair$.pipe(tagged)),
+      changeMembership: () => ({ progress$: called('repair', repair$.pipe(tagged)) }) as never,
     },
     port: {
       address: () => addressOf(n1),

@@ -6,7 +6,7 @@ import { logIndex, messageSeq, nodeId, term, writeSeq } from '../src/raft/ids.js
 import { type Simple, votersOnly } from '../src/raft/state/configuration.js'
 import type { Server } from '../src/raft/state/server.js'
 import { membership } from '../streams/raft/sinks/membership.js'
-import type { MembershipStage } from '../streams/raft/sinks/membershipProgress.js'
+import type { MembershipProgress } from '../streams/raft/sinks/membershipProgress.js'
 import { marblesWith } from '../streams/testing.js'
 import { after, newServer, started, timedOut } from './servers.js'
 
@@ -52,7 +52,7 @@ const entry = (index: number, configuration: Simple): Effect => ({
 })
 const effects = { e: entry(2, withLearner), f: entry(3, withVoter) }
 const [two, three] = [logIndex(2), logIndex(3)]
-const stages: Readonly<Record<string, MembershipStage>> = {
+const stages: Readonly<Record<string, MembershipProgress>> = {
   A: { _tag: 'Added', ids: [n4], index: two },
   c: { _tag: 'CatchingUp', id: n4, matchIndex: logIndex(0), lastIndex: two },
   d: { _tag: 'CatchingUp', id: n4, matchIndex: two, lastIndex: two },
@@ -81,27 +81,27 @@ describe('membership', () => {
     const operators = membership({ scheduler, catchUpTimeoutMs: 50 })
     const state$ = replayed(hot(state, states))
     expectObservable(operators.sink(hot(effect, effects), state$)).toBe(event, { m: adding, p: promoting })
-    hot(request).subscribe(() => expectObservable(operators.changeMembership(add)).toBe(reported, stages))
+    hot(request).subscribe(() => expectObservable(operators.changeMembership(add).progress$).toBe(reported, stages))
   })
 
   marbles('gives up when a new server receives nothing for too long', ({ hot, scheduler, expectObservable }) => {
     const operators = membership({ scheduler, catchUpTimeoutMs: 6 })
     operators.sink(hot('---e-----', effects), replayed(hot('l--a-A---', states))).subscribe()
-    hot('--r------').subscribe(() => expectObservable(operators.changeMembership(add)).toBe('-----(Ac)--(l|)', stages))
+    hot('--r------').subscribe(() => expectObservable(operators.changeMembership(add).progress$).toBe('-----(Ac)--(l|)', stages))
   })
 
   marbles('a server that stops does not know the fate of the entry', ({ hot, scheduler, expectObservable }) => {
     const operators = membership({ scheduler, catchUpTimeoutMs: 6 })
     const running = operators.sink(hot('---e-----', effects), replayed(hot('l--a-----', states))).subscribe()
-    hot('--r------').subscribe(() => expectObservable(operators.changeMembership(add)).toBe('------(i|)', stages))
+    hot('--r------').subscribe(() => expectObservable(operators.changeMembership(add).progress$).toBe('------(i|)', stages))
     scheduler.schedule(() => running.unsubscribe(), 6)
   })
 
   marbles('a server that does not run or does not lead refuses', ({ hot, scheduler, expectObservable }) => {
     const operators = membership({ scheduler, catchUpTimeoutMs: 6 })
-    expectObservable(operators.changeMembership(add)).toBe('(n|)', stages)
+    expectObservable(operators.changeMembership(add).progress$).toBe('(n|)', stages)
     operators.sink(hot<Effect>('-'), of(newServer('n1'))).subscribe()
-    expectObservable(operators.changeMembership(add)).toBe('(n|)', stages)
+    expectObservable(operators.changeMembership(add).progress$).toBe('(n|)', stages)
   })
 
   marbles('is silent without requests; ends by an error of its effects', ({ hot, scheduler, expectObservable }) => {

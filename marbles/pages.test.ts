@@ -53,7 +53,7 @@ describe('the outbox', () => {
       })
       box.run$.subscribe()
       hot(rows.adds)
-        .pipe(mergeMap(() => box.add(rootReducer.validate(counter.added(1)))))
+        .pipe(mergeMap(() => box.add(rootReducer.validate(counter.added(1))).progress$))
         .subscribe(({ _tag }) => ends$.next({ Reduced: 'k', Refused: 'n', Indeterminate: 'u' }[_tag as string] ?? _tag))
       hot(rows.version ?? '').subscribe((version) => replica$.next({ version: Number(version) }))
     })

@@ -41,7 +41,7 @@ describe('reads', () => {
     const answers = ' ------s--'
     const readers = reads({ scheduler, maxReads: 9 })
     expectObservable(readers.sink(hot(refuses, effects), of(idle))).toBe(requests, events)
-    const answer$ = connectable(hot(read).pipe(mergeMap((value) => readers.read(() => value))))
+    const answer$ = connectable(hot(read).pipe(mergeMap((value) => readers.read(() => value).progress$)))
     answer$.connect()
     expectObservable(answer$).toBe(answers, { s: refused.refusal })
   })

@@ -4,7 +4,9 @@
  *
  * @module rxraft/sinks
  */
-export type { Aborted, Call, Signal, WaitOptions } from './base/abort.js'
+export type { Aborted, Signal, WaitOptions } from './base/abort.js'
+export type { Call } from './base/calls/awaitable.js'
+export type { Close } from './base/calls/awaitableClose.js'
 export type { Disposing } from './base/dispose.js'
 export type { Change, ChangesOptions } from './raft/server/changes/changes.js'
 export { ChangesError } from './raft/server/changes/changesError.js'

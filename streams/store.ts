@@ -18,6 +18,7 @@ export { ChangesError } from './raft/server/changes/changesError.js'
 export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/app.js'
 export type { StateChange } from './store/read/changes.js'
 export { createStore, type Store } from './store/createStore.js'
+export { type CallError, isCallError } from './callError.js'
 export {
   Dispatched,
   DispatchError,

@@ -19,7 +19,7 @@ export const writingAddresses = (
       if (leader !== raft.id) return EMPTY
       const unknown = membersOf(configuration).filter((member) => member.peerAddress === undefined && member.clientAddress === undefined)
       const move = peers.filter(({ id }) => unknown.some((member) => member.id === id)).map(asMember)
-      return move.length === 0 ? EMPTY : defer(() => raft.changeMembership({ move })).pipe(repeat(again))
+      return move.length === 0 ? EMPTY : defer(() => raft.changeMembership({ move }).progress$).pipe(repeat(again))
     }),
     ignoreElements(),
   )

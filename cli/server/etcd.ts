@@ -72,7 +72,7 @@ export const servingEtcd = (
   { server, groups }: Pick<KvService, 'server' | 'groups'>,
   forClients: Partial<KvEtcdOptions>,
   onTrouble: (warning: string) => void,
-): Observable<Pick<EtcdListening, 'close'>> => {
+): Observable<{ readonly close: () => Observable<never> }> => {
   if (groups === null) return kvEtcd({ ...forClients, ...options, server, port: ports[0]!.port })
   const served = ports.map(({ prefix, port }) => {
     const listening$ = new BehaviorSubject<EtcdListening | null>(null)

@@ -1,5 +1,5 @@
-import { concatMap, EMPTY, filter, last, map, type Observable, startWith, switchMap, tap, timer } from 'rxjs'
-import { createRaft, memoryNetwork, memoryStorage, type Raft, utf8 } from '../../streams/index.js'
+import { catchError, concatMap, EMPTY, filter, last, map, type Observable, of, startWith, switchMap, tap, throwError, timer } from 'rxjs'
+import { createRaft, isCallError, memoryNetwork, memoryStorage, type Raft, utf8 } from '../../streams/index.js'
 import type { Operators } from '../../streams/testing/scenario/check.js'
 import type { GivenRows } from '../../streams/testing/scenario/streams.js'
 
@@ -30,6 +30,13 @@ const startProposing = (given: GivenRows): Cluster => {
   return cluster
 }
 
+/** The guide drops a refusal. Here it is a value, so that the picture shows it. */
+const offer = (server: Raft<string>, command: string): Observable<{ readonly _tag: string }> =>
+  server.propose(command).pipe(
+    last(),
+    catchError((error: unknown) => (isCallError(error) ? of(error.reason) : throwError(() => error))),
+  )
+
 /** The pipes of docs/composing.md, on real servers. */
 export const composing: Operators = {
   apply: {
@@ -52,7 +59,7 @@ export const composing: Operators = {
       const attemptsOf = (command: string): Observable<string> =>
         leader$.pipe(
           filter((id) => id !== null),
-          concatMap((id) => cluster[id]!.propose(command).pipe(last())),
+          concatMap((id) => offer(cluster[id]!, command)),
           map(({ _tag }) => _tag),
         )
       return { 'n3.leader$': leader$, attempts: given.hot<string>('send').pipe(concatMap(attemptsOf)) }

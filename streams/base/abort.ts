@@ -1,8 +1,9 @@
-import { catchError, defer, EMPTY, endWith, ignoreElements, NEVER, Observable, of, share, takeUntil } from 'rxjs'
+import { catchError, EMPTY, endWith, ignoreElements, NEVER, Observable, type Subscription, takeUntil } from 'rxjs'
 import { having } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { checkNames, type Exactly, type Names, type Wording } from '../../src/options/names.js'
-import { outsideRequests, within } from './asyncContext.js'
+import { outsideRequests } from './asyncContext.js'
+import type { Listener } from './rx/watcher.js'
 
 /** An `AbortSignal`. It is declared by its structure, so that you need the types of neither Node nor the DOM. */
 export interface Signal {
@@ -51,28 +52,42 @@ export const onlySignal: ReadonlyArray<'signal'> = ['signal']
 
 /**
  * Many calls may share one signal, and Node warns of more than ten listeners. So a signal has one listener, and only
- * while a call waits: Node keeps a signal of `AbortSignal.any` in memory as long as it has a listener.
+ * while a call waits: Node keeps a signal of `AbortSignal.any` in memory as long as it has a listener. A `Subject`
+ * would search its list for each call that leaves.
  */
-const aborts = new WeakMap<Signal, Observable<unknown>>()
+const waiting = new WeakMap<Signal, Waiting>()
 
-const abortOf = (signal: Signal): Observable<unknown> => {
-  const known = aborts.get(signal)
-  if (known !== undefined) return known
-  const abort$ = new Observable((subscriber) => {
-    const abort = (): void => {
-      subscriber.next(signal.reason)
-      subscriber.complete()
-    }
-    signal.addEventListener('abort', abort)
-    return () => signal.removeEventListener?.('abort', abort)
-  }).pipe(within(outsideRequests), share())
-  aborts.set(signal, abort$)
-  return abort$
+interface Waiting {
+  readonly listeners: Set<Listener<unknown>>
+  readonly abort: () => void
+}
+
+const waitingFor = (signal: Signal): Waiting => {
+  const listeners = new Set<Listener<unknown>>()
+  const abort = (): void => outsideRequests(() => listeners.forEach((listener) => tell(listener, signal)))
+  waiting.set(signal, { listeners, abort })
+  return { listeners, abort }
+}
+
+const tell = (listener: Listener<unknown>, { reason }: Signal): void => {
+  listener.next(reason)
+  listener.complete()
+}
+
+/** Gives `listener` the reason when the signal is aborted, or at once if it is already. Unsubscribing ends the wait. */
+export const watchSignal = (signal: Signal, listener: Listener<unknown> & Subscription): void => {
+  if (listener.closed) return
+  if (signal.aborted) return tell(listener, signal)
+  const { listeners, abort } = waiting.get(signal) ?? waitingFor(signal)
+  if (listeners.add(listener).size === 1) signal.addEventListener('abort', abort)
+  listener.add(() => {
+    if (listeners.delete(listener) && listeners.size === 0) signal.removeEventListener?.('abort', abort)
+  })
 }
 
 /** Emits the reason when the signal is aborted, or at once if it is already. Without a signal it never emits. */
 export const whenAborted = (signal: Signal | undefined): Observable<unknown> =>
-  signal === undefined ? NEVER : defer(() => (signal.aborted ? of(signal.reason) : abortOf(signal)))
+  signal === undefined ? NEVER : new Observable((subscriber) => watchSignal(signal, subscriber))
 
 /** Emits the reason if the signal is aborted before `call$` has ended. */
 export const abortedBefore = (call$: Observable<unknown>, signal: Signal | undefined): Observable<unknown> =>
@@ -85,27 +100,3 @@ export const abortedBefore = (call$: Observable<unknown>, signal: Signal | undef
       ),
     ),
   )
-
-/**
- * A call that has begun. For RxJS it is a stream of its progress, which replays. For `await` it is a promise of its
- * result.
- */
-export interface Call<Event, Result> extends Observable<Event> {
-  /** Resolves with the result. A signal ends only this wait, and the call goes on. */
-  result(options?: WaitOptions): Promise<Result>
-  /** Makes `await call` the same as `await call.result()`. */
-  readonly then: Then<Event, Result>
-}
-
-/** The method `then` of a call. */
-export interface Then<Event, Result> {
-  <A = Result, B = never>(
-    onResult?: ((result: Result) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B>
-  /**
-   * Nothing can call this one, but types are inferred from the last signature. From the first, RxJS would infer that
-   * `mergeMap(() => call)` emits events or results. From this one it infers events, and `Awaited` finds the result.
-   */
-  (this: never, onResult: (result: Event & PromiseLike<Result>) => never): Promise<never>
-}

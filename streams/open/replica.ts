@@ -171,7 +171,8 @@ const logEvents = <S extends Startable, Internals>(
   { raft, failure$ }: Service<S, Internals>,
 ): void => {
   const lineOf = ({ level, message }: ReplicaEvent): string => `${id} ${level}: ${printable(message)}`
-  if (log !== null) events.event$.subscribe(log === undefined ? (event) => warn(lineOf(event)) : neverThrowing('log', log, lineOf))
+  const logged$ = merge(events.event$, events.afterEnd$)
+  if (log !== null) logged$.subscribe(log === undefined ? (event) => warn(lineOf(event)) : neverThrowing('log', log, lineOf))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   if (data !== null) recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
 }
@@ -192,7 +193,7 @@ const start = async <S extends Startable, Internals>(site: Site, { server, raft 
   }
   server.stopped$.subscribe((reason) => {
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
-    events.event$.complete()
+    events.end()
   })
   const measuring$ = platform.stall$ ?? stall$
   measuring$.pipe(takeUntil(raft.stopped$)).subscribe()

@@ -80,7 +80,7 @@ const take = ({ raft }: KvServer, request: Uint8Array | null): Observable<boolea
   if (request === null) return of(true)
   const isCopy = either.exists(({ command }: { readonly command: { readonly _tag: string } }) => command._tag === 'TakeCopy')
   if (!isCopy(decodeRequest(request)) || (present(raft.stateMachineVersion$) ?? 0) < divisionVersion) return of(false)
-  return raft.propose(request).pipe(
+  return raft.propose(request).progress$.pipe(
     last(),
     map((event) => event._tag === 'Applied' && isAnswer(event.result)),
   )

@@ -47,7 +47,7 @@ export const dividing = (options: DividingOptions): Observable<never> => {
   const [store, shards] = [(): KvStore => server.store(), (): ShardMap => present(map$)!]
   const version = (): number => present(raft.stateMachineVersion$) ?? 0
   const execute = (command: GivingCommand | GiveUp): Observable<boolean> =>
-    raft.propose(encodeRequest({ caller: anonymous, command })).pipe(
+    raft.propose(encodeRequest({ caller: anonymous, command })).progress$.pipe(
       last(),
       map((event) => event._tag === 'Applied' && isAnswer(event.result)),
     )

@@ -17,11 +17,11 @@ export const keeping = (store: Store<{ readonly shards: ShardMap }>, replicas: R
     const reconciling = replicas.reconcile(keptBy(shards, store.id))
     if (reconciling !== null) return reconciling
     const reports = dueReports(shards, store.id)
-    return reports.length === 0 ? null : merge(...reports.map((one) => store.dispatch(mapSlice.reported(one))))
+    return reports.length === 0 ? null : merge(...reports.map((one) => store.dispatch(mapSlice.reported(one)).progress$))
   }
   const changed$ = merge(later(store.state$), later(store.raft.stateMachineVersion$))
   // A map of long ago could name a founder that has bootstrapped already. The map that has this command is newer.
-  return concat(defer(() => store.dispatch(mapSlice.seen())).pipe(ignoreElements()), stepwise(next, changed$, scheduler))
+  return concat(defer(() => store.dispatch(mapSlice.seen()).progress$).pipe(ignoreElements()), stepwise(next, changed$, scheduler))
 }
 
 /** What a machine reports when it has the replicas that it should have, and no others. */

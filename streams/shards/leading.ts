@@ -58,7 +58,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const reports = dueReports(shards, state!, members)
     if (reports.length > 0) return merge(...reports.map(report))
     const users = usersFor(shards, server.store().auth)
-    if (users !== null) return raft.propose(users)
+    if (users !== null) return raft.propose(users).progress$
     const change = membersChange(shards, group, members)
     if (change !== null) return changeMembers(change, heirs(shards, group, members), changed$)
     const preferred = successor(shards, group, raft.id)

@@ -38,18 +38,19 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
     if (configuration === null) return null
     const { shards } = store.getState()
     const members = membersIn(configuration)
-    if (shards.epoch === 0) return store.dispatch(mapSlice.begun({ machines: members.voters, copies }))
+    if (shards.epoch === 0) return store.dispatch(mapSlice.begun({ machines: members.voters, copies })).progress$
     const unfit = unfitMachine(shards)
-    if (unfit !== undefined) return store.dispatch(mapSlice.left(unfit))
+    if (unfit !== undefined) return store.dispatch(mapSlice.left(unfit)).progress$
     const newcomer = Object.keys(shards.machines).find((id) => shards.machines[id]!.isNew === true && !isMember(members, id))
-    if (newcomer !== undefined) return store.dispatch(mapSlice.admitted(newcomer))
+    if (newcomer !== undefined) return store.dispatch(mapSlice.admitted(newcomer)).progress$
     const recovery = isRecent() ? dueRecovery(shards) : undefined
-    if (recovery !== undefined) return store.dispatch(mapSlice.recovered({ ...recovery, leap: termLeap }))
+    if (recovery !== undefined) return store.dispatch(mapSlice.recovered({ ...recovery, leap: termLeap })).progress$
     const repaired = repairedIn(shards, configuration)
-    if (repaired !== undefined) return raft.changeMembership({ remove: [repaired.id], add: [{ ...repaired, learner: true }] })
+    if (repaired !== undefined) return raft.changeMembership({ remove: [repaired.id], add: [{ ...repaired, learner: true }] }).progress$
     const change = mapMembersChange(shards, members)
     if (change === null) return null
-    const changing = (): Observable<unknown> => raft.changeMembership({ ...change, add: change.add.map((id) => serverOn(id, shards)) })
+    const changing = (): Observable<unknown> =>
+      raft.changeMembership({ ...change, add: change.add.map((id) => serverOn(id, shards)) }).progress$
     if (change.remove.length === 0) return changing()
     // A machine that is removed hears nothing more. First some heartbeats inform it that its replicas have left.
     return changed$.pipe(take(1), timeout({ first: state!.settings.electionTimeoutMs.min, scheduler, with: changing }))
@@ -65,7 +66,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
         from(new Map(silent).set(raft.id, false)).pipe(
           concatMap(([id, isSilent]) => {
             const command = commandOf(id, isSilent)
-            return command === null ? EMPTY : store.dispatch(command)
+            return command === null ? EMPTY : store.dispatch(command).progress$
           }),
         ),
       ),

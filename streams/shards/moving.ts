@@ -61,7 +61,7 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
     )
 
   /** Writes wait during a transfer, and then until the new leader has applied its log. */
-  const handOver = (to: string): Observable<unknown> => serves(to).pipe(mergeMap(() => raft.transferLeadership(to)))
+  const handOver = (to: string): Observable<unknown> => serves(to).pipe(mergeMap(() => raft.transferLeadership(to).progress$))
 
   const applied = (id: string): Observable<unknown> =>
     serves(id).pipe(repeatAfter(askAgainMs, scheduler), take(1), timeout({ first: maxApplyingMs, scheduler, with: () => of(null) }))
@@ -71,13 +71,13 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
     ids.length === 0 || server.store().historyId === null ? of(null) : forkJoin(ids.map(applied))
 
   const changeMembers: Moving['changeMembers'] = ({ add, promote, remove }, heirs, changed$) => {
-    if (add.length > 0) return raft.changeMembership({ add: add.map((id) => ({ ...memberOf(id), learner: true })) })
+    if (add.length > 0) return raft.changeMembership({ add: add.map((id) => ({ ...memberOf(id), learner: true })) }).progress$
     // A leader that removes itself cannot answer its last writes. So it hands over first, if it can.
     const handOvers = remove.includes(raft.id) ? heirs.map(handOver) : []
     // The replica that leaves can serve. If the leader dies, its successor may have to.
     const ready$ = allApplied(promote).pipe(takeUntil(changed$.pipe(auditTime(answerMs, scheduler))))
     // The map decides who is a member, so the log need not remember who has left.
-    const change$ = defer(() => raft.changeMembership({ promote, remove, mayReturn: true }))
+    const change$ = defer(() => raft.changeMembership({ promote, remove, mayReturn: true }).progress$)
     return ready$.pipe(mergeMap(() => concat(...handOvers, change$)))
   }
 

@@ -69,7 +69,7 @@ export const rearranging =
           const plan = planned()
           if (either.isLeft(plan)) throw refusal(plan.left)
           isDispatched = true
-          return dispatch(plan.right.command).pipe(
+          return dispatch(plan.right.command).progress$.pipe(
             concatMap((event) =>
               event._tag === 'Reduced' ? towards(plan.right.goal, before, store, scheduler) : throwError(() => new DispatchError(event)),
             ),

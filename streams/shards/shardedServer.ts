@@ -12,6 +12,7 @@ import type { KvServer } from '../kv/server/kvServer.js'
 import { signalIn, type WaitOptions } from '../base/abort.js'
 import { flag, optional } from '../../src/options/checks.js'
 import { known } from '../../src/options/given.js'
+import { awaitableClose, type Close } from '../base/calls/awaitableClose.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { wallNowOf } from '../base/time/clock.js'
@@ -52,7 +53,7 @@ export interface ShardedServer extends Disposing {
   /** Opens the storage and joins the cluster. */
   start(): void
   /** Stops all its servers in good order, and completes when their storages are closed. */
-  close(): Observable<never>
+  close(): Close
   /** Ends at once, like a killed process. */
   kill(): void
   /** The Raft server of the map, which runs for as long as the machine. */
@@ -152,7 +153,8 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
   const onServer = (group: number, server: KvServer): void => {
     if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
-    const report = (one: Report): Observable<unknown> => store.dispatch(mapSlice.reported({ ...one, by: { group, machine: host.id } }))
+    const report = (one: Report): Observable<unknown> =>
+      store.dispatch(mapSlice.reported({ ...one, by: { group, machine: host.id } })).progress$
     const work = { group, server, map$, memberOf, report, maxCommandBytes, scheduler }
     const giving$ = givingKeys({ ...work, mapRaft: store.raft })
     running.add(merge(leading(work), giving$).pipe(takeUntil(server.raft.stopped$)).subscribe())
@@ -168,12 +170,11 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   })
 
   const keeping$ = keeping(store, replicas, scheduler)
-  const close = (): Observable<never> => {
+  const close = (): Close => {
     running.unsubscribe()
-    return merge(
-      replicas.stop((server) => server.close()),
-      store.close(),
-    ).pipe(ignoreElements())
+    const groups$ = replicas.stop((server) => server.close())
+    const closing = store.close()
+    return awaitableClose(merge(groups$, closing).pipe(ignoreElements()), scheduler, [closing])
   }
 
   return {

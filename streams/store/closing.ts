@@ -1,5 +1,6 @@
 import { concat, defer, merge, NEVER, type Observable, ReplaySubject, Subscription, switchMap, takeUntil, timer } from 'rxjs'
 import { outsideRequests } from '../base/asyncContext.js'
+import { awaitableClose, type Close } from '../base/calls/awaitableClose.js'
 import { closingCondition, endOf, settleAroundWork } from '../raft/server/calls/closing.js'
 import { defaultTuning } from '../raft/server/options/options.js'
 import type { Raft } from '../raft/server/contract/raftServer.js'
@@ -19,7 +20,7 @@ export interface StoreClosingParts {
 export interface StoreClosing {
   /** Stops the jobs and refuses new commands. Those in flight end, unless two election timeouts find no leader. */
   readonly commandsEnded$: Observable<unknown>
-  readonly close: () => Observable<StopReason>
+  readonly close: () => Close<StopReason>
   /** The `close` of `store.raft`. It begins the same stages, and its result does not wait for `afterStop$`. */
   readonly beginClose: Raft['close']
   readonly kill: () => void
@@ -41,11 +42,11 @@ export const storeClosing = (
     conditions.follow(closingCondition(raft.id))
     commands.isClosing$.next(true)
     // Reads end in their order, so this one ends after those of the work.
-    const lastRead = work.isRunning() ? raft.readIndex().subscribe() : Subscription.EMPTY
+    const lastRead = work.isRunning() ? raft.readIndex().progress$.subscribe() : Subscription.EMPTY
     const limit$ = merge(timer(work.deadline - scheduler.now(), scheduler), noLeader$)
     return concat(settleAroundWork(work, () => commands.isBusy() || !lastRead.closed, scheduler).pipe(takeUntil(limit$)), endOf(work))
   })
-  const beginClose = (): Observable<StopReason> => {
+  const beginClose = (): Close<StopReason> => {
     outsideRequests(() => onClose?.())
     return raft.close()
   }
@@ -56,10 +57,7 @@ export const storeClosing = (
     commandsEnded$,
     stopped$,
     beginClose,
-    close: () => {
-      beginClose()
-      return stopped$
-    },
+    close: () => awaitableClose(stopped$, scheduler, [beginClose()]),
     kill: () => {
       raft.kill()
       outsideRequests(() => killed$.next())

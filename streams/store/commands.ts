@@ -1,6 +1,7 @@
 import { BehaviorSubject, type SchedulerLike, type Subscription, takeUntil, tap, timer } from 'rxjs'
 import { optional, whole } from '../../src/options/checks.js'
 import { refusal } from '../../src/store/dispatch/outbox.js'
+import type { LoggedCommand } from '../../src/store/format/command.js'
 import { outdatedProblem } from '../../src/store/format/problems.js'
 import { checkUser } from '../../src/store/format/users.js'
 import { hasAppliedBatch } from '../../src/store/log/replica.js'
@@ -34,7 +35,7 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
 export const createCommands = (
   options: TunedStore,
-  { raft, state$, code, machine, checks, work, runs }: ReplicatedStore,
+  { raft, state$, code, machine, checks, work, runs, unreceived }: ReplicatedStore,
   execute: Execute,
   { queueWatch }: StoreWiring,
 ): Commands => {
@@ -46,27 +47,33 @@ export const createCommands = (
   const send = sendingBoundBatches(execute, state$, store$)
   const outbox = new ServerOutbox({ ...bounds, execute: send, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
   queueWatch?.follow({ limit: 'maxPending', counts: () => ({ served: outbox.served, pending: outbox.size }) })
-  raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
+  raft.stopped$.subscribe((reason) => {
+    outbox.stop('message' in reason ? reason.message : undefined)
+    unreceived.flush()
+  })
   const isClosing$ = new BehaviorSubject(false)
   let hasStarted = false
   let warning: Subscription | undefined
 
+  const begin = (command: Command, callOptions: DispatchOptions | undefined, origin: LoggedCommand['origin']): Dispatched => {
+    const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
+    if (!hasStarted) warning ??= warnOfStart(raft, scheduler)
+    if (checks.isStopped$.value) return new Dispatched().end({ _tag: 'Stopped', message: checks.alarm()!.message })
+    if (isOutdated(code, madeFor, store$.value)) return new Dispatched().end(refusal(outdatedProblem))
+    const valid = rootReducer.validate(command, maxCommandBytes)
+    if (isClosing$.value && !work.isTearingDown && present(raft.stopped$) === null) return refuse(work, signal)
+    if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched().end(tooManyBytes)
+    // A command with an origin is not one of the work.
+    if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor)
+    const term = work.termOfWork()
+    const binding = runs.bindingOf(signal ?? command) ?? (term === null ? undefined : { term })
+    return work.track(outbox.add(valid, signal, user, madeFor, binding), binding !== undefined)
+  }
+  const site = { unreceived }
   const dispatchFrom: Commands['dispatchFrom'] =
     (origin) =>
-    <V, E>(command: Command, callOptions?: DispatchOptions) => {
-      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
-      if (!hasStarted) warning ??= warnOfStart(raft, scheduler)
-      if (checks.isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
-      const valid = rootReducer.validate(command, maxCommandBytes)
-      if (isClosing$.value && !work.isTearingDown && present(raft.stopped$) === null) return refuse(work, signal) as Dispatched<V, E>
-      if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
-      // A command with an origin is not one of the work.
-      if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor) as Dispatched<V, E>
-      const term = work.termOfWork()
-      const binding = runs.bindingOf(signal ?? command) ?? (term === null ? undefined : { term })
-      return work.track(outbox.add(valid, signal, user, madeFor, binding), binding !== undefined) as Dispatched<V, E>
-    }
+    <V, E>(command: Command, callOptions?: DispatchOptions) =>
+      begin(command, callOptions, origin).madeAt(site) as Dispatched<V, E>
   const onStart = (): void => {
     hasStarted = true
     warning?.unsubscribe()

@@ -52,7 +52,7 @@ describe('the references of the store', () => {
     const maxStateBytes = defaultStateLimit(undefined)
     const limits = defaultsIn(section('production', 'Limits'))
     expect(limits).toEqual({ ...serveLimits, ...storeLimits, maxStateBytes, maxCommandBytes, maxReads, maxLogBytes })
-    expect(limits).toMatchObject({ maxPending })
+    expect(section('production', 'Limits')).toContain(`one page, and its default is ${maxPending.toLocaleString('en')} |`)
   })
 
   it('have the limits of healing and of a simulation with their defaults', () => {

@@ -107,6 +107,17 @@ it('that projection heals on the leader after its database has lost the last tra
   expect(printedBy(program)).toBe('a@ b@ c@')
 }, 120_000)
 
+it('the handler of that ledger answers 500 for a reducer that throws', () => {
+  const program = `
+    Object.assign(process.env, { ID: 'throwing', PEERS: 'local', PORT: '0' })
+    ${ledger.replace('decline("overdrawn")', 'null.field').replace('createServer(async', 'const http = $&')}
+    await new Promise((resolve) => http.on('listening', resolve))
+    const init = { method: 'POST', body: JSON.stringify({ to: 'a@', cents: -1 }) }
+    console.log(String((await fetch('http://127.0.0.1:' + http.address().port, init)).status))
+    process.exit()`
+  expect(printedBy(program)).toBe('500')
+}, 120_000)
+
 it.each(['with', 'without'])(
   'the handler of that ledger reports a repeat as a success, %s the option result',
   (how) => {

@@ -19,7 +19,7 @@ export interface TailEntry extends CommittedEntry {
   readonly appliedAt: number
 }
 
-/** The entries are in order, and may have gaps. The first one is always in the queue's `front`. */
+/** The entries are in order, and may have gaps. */
 export interface Tail {
   readonly entries: Queue<TailEntry>
   readonly bytes: number
@@ -33,10 +33,12 @@ const addBytes = (sum: number, { command }: TailEntry): number => sum + 384 + co
 
 export const tailOf = (entries: ReadonlyArray<TailEntry>): Tail => ({ entries: queueOf(entries), bytes: entries.reduce(addBytes, 0) })
 
-export const oldestOf = ({ entries }: Tail): TailEntry | undefined => entries.front[0]
+export const oldestOf = ({ entries }: Tail): TailEntry | undefined => entries.chunks[0]?.[0]
 
-export const appendEntries = (tail: Tail, added: ReadonlyArray<TailEntry>): Tail =>
-  tail.entries.size === 0 ? tailOf(added) : { entries: added.reduce(enqueue, tail.entries), bytes: added.reduce(addBytes, tail.bytes) }
+export const appendEntries = (tail: Tail, added: ReadonlyArray<TailEntry>): Tail => ({
+  entries: added.reduce(enqueue, tail.entries),
+  bytes: added.reduce(addBytes, tail.bytes),
+})
 
 /** Drops the entries that lie in one of the ranges. */
 export const dropArchived = (tail: Tail, ranges: ReadonlyArray<Pick<Segment, 'after' | 'index'>>): Tail => {

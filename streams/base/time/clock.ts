@@ -232,7 +232,14 @@ interface BrowserChannel {
 
 /** Nothing says when fakes go, so a real timer looks. There is none if the fakes were there before this module. */
 const realTimeout = hasFakeTimers() ? null : (setTimeout as (task: () => void, ms: number) => unknown)
+const realClear = clearTimeout as (timer: unknown) => void
 const fakesPollMs = 20
+
+/** Runs `task` after this much real time, also under fake timers. Without a real timer, it runs at once. */
+export const afterRealMs = (task: () => void, ms: number): (() => void) => {
+  const timer = realTimeout === null ? task() : realTimeout(task, ms)
+  return () => realClear(timer)
+}
 
 /** The time of this machine. It does not go back when fake timers, which count from 0, come or go. */
 const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks' | 'afterFakes'> => {

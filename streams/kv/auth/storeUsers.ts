@@ -1,6 +1,8 @@
 import {
+  catchError,
   defer,
   distinctUntilChanged,
+  EMPTY,
   filter,
   first,
   ignoreElements,
@@ -78,6 +80,7 @@ export const storeUsers = ({ server, scheduler, leaderWaitMs }: StoreUsersOption
   )
   let isKnown = false
   const caughtUp$ = defer(() => server.raft.read$(() => true)).pipe(
+    catchError(() => EMPTY),
     repeat({ delay: () => merge(timer(retryMs, scheduler), server.raft.leader$?.pipe(skip(1)) ?? []) }),
     first(({ _tag }) => _tag === 'Read'),
   )

@@ -80,7 +80,7 @@ export class Members {
     const attempt = (): Observable<MembersOutcome | null> =>
       raft
         .read$(() => present(raft.configuration$)!)
-        .pipe(
+        .progress$.pipe(
           map((read): MembersOutcome | null => {
             if (read._tag === 'Read') return { _tag: 'Listed', configuration: read.value }
             return read._tag === 'Overloaded' ? { _tag: 'Overloaded', limit: read.limit } : null

@@ -10,12 +10,12 @@ import { versionOf } from '../../../src/kv/versions.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import { randomId } from '../../service/randomId.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import type { LeaderWork } from './leaderWork.js'
 import { duringLead } from '../../raft/server/life/whileLeading.js'
 
 export interface BeginningOptions extends LeaderWork {
-  readonly readIndex: () => Observable<ReadEvent<unknown>>
+  readonly readIndex: () => Observable<ReadEnding<unknown>>
   readonly propose: (command: Uint8Array) => Proposal<KvResult>
   readonly random: () => number
   /** The version of commands that every server knows. */
@@ -83,7 +83,7 @@ const beginOnce = (
 ): Observable<never> =>
   defer(readIndex).pipe(
     filter(({ _tag }) => _tag === 'Read' && lacks(store())),
-    mergeMap(() => propose(encodeRequest({ caller: anonymous, command: command() }))),
+    mergeMap(() => propose(encodeRequest({ caller: anonymous, command: command() })).progress$),
     ignoreElements(),
     repeatWhile(() => lacks(store()), retryMs, scheduler),
   )

@@ -78,7 +78,7 @@ export const diskAlarms = ({ raft, store, shrink, scheduler, quotaBytes, otherBy
   )
   const setting$ = disk$.pipe(
     map((metrics) => dueAlarms(withOthers(metrics), store().alarms, quotaBytes ?? Infinity)),
-    exhaustMap((due) => from(due).pipe(concatMap((command) => raft.propose(encodeRequest({ caller: anonymous, command }))))),
+    exhaustMap((due) => from(due).pipe(concatMap((command) => raft.propose(encodeRequest({ caller: anonymous, command })).progress$))),
   )
   const shrinking$ = disk$.pipe(
     filter(({ id, snapshotIndex }) => store().alarms.includes(id) && store().appliedIndex > snapshotIndex),

@@ -11,7 +11,7 @@ import { decodeRequest, encodeRequest, inNameOf } from '../../../src/kv/requestC
 import type { KvResult } from '../../../src/kv/result.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import { versionOfRequest } from '../../../src/kv/versions.js'
-import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { Proposal, ProposalProgress } from '../../raft/sinks/proposal.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvFailure, KvReply } from '../reply.js'
 import type { Read } from './reads.js'
@@ -87,7 +87,7 @@ export const executor = ({ propose, read, store, scheduler, refusal, usersTaken 
         reply$.complete()
       }
     }
-    propose(isDeclined ? declined(bytes, alarms) : bytes).subscribe((event) => {
+    propose(isDeclined ? declined(bytes, alarms) : bytes).follow((event) => {
       const reply = replyIn(event)
       if (reply !== null) respond(event._tag === 'Applied' && options.isOutvoted?.() === true ? { _tag: 'Indeterminate' } : reply)
     })
@@ -146,7 +146,7 @@ const takeMs = 5_000
 const tooNew: KvReply = { _tag: 'Malformed', reason: 'some servers run an older release, which does not know it: replace them first' }
 
 /** The reply at the end of a proposal; null while it goes on. */
-const replyIn = (event: ProposalEvent<KvResult>): KvReply | null => {
+const replyIn = (event: ProposalProgress<KvResult>): KvReply | null => {
   switch (event._tag) {
     case 'Applied':
       return event.result

@@ -3,7 +3,7 @@ import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { revision } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { Proposal, ProposalProgress } from '../../raft/sinks/proposal.js'
 import { expiry } from '../../service/expiry.js'
 import type { LeaderWork } from './leaderWork.js'
 import { duringLead } from '../../raft/server/life/whileLeading.js'
@@ -61,7 +61,7 @@ const whileAlarmed: CompactionPolicy = { everyMs: 5_000 }
 export const housekeeping = ({ propose, sessionTtlMs, compaction: policy, ...work }: HousekeepingOptions): Observable<never> => {
   /** Propose an `Expire` that reached its limit again: there may be more to end. */
   const execute = (command: KvCommand): Observable<never> =>
-    propose(encodeRequest({ caller: anonymous, command })).pipe(
+    propose(encodeRequest({ caller: anonymous, command })).progress$.pipe(
       filter((event) => reachedLimit(command, event) && present(work.role$) === 'Leader'),
       mergeMap(() => execute(command)),
     )
@@ -72,7 +72,7 @@ export const housekeeping = ({ propose, sessionTtlMs, compaction: policy, ...wor
   ).pipe(mergeMap(execute))
 }
 
-const reachedLimit = (command: KvCommand, event: ProposalEvent<KvResult>): boolean => {
+const reachedLimit = (command: KvCommand, event: ProposalProgress<KvResult>): boolean => {
   if (command._tag !== 'Expire' || event._tag !== 'Applied' || event.result._tag !== 'Expired') return false
   const { sessions, idempotencyKeys } = event.result
   return Math.max(sessions, idempotencyKeys) === command.limit

@@ -49,7 +49,9 @@ export interface LeaseClock {
  */
 export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }: LeaseClockOptions): LeaseClock => {
   const execute = (command: KvCommand): Observable<KvResult> =>
-    propose(encodeRequest(asRoot(store(), command))).pipe(mergeMap((event) => (event._tag === 'Applied' ? of(event.result) : EMPTY)))
+    propose(encodeRequest(asRoot(store(), command))).progress$.pipe(
+      mergeMap((event) => (event._tag === 'Applied' ? of(event.result) : EMPTY)),
+    )
   const end = (id: LeaseId): void => void execute({ _tag: 'RevokeLease', id }).subscribe()
   /** Null while this server does not lead. */
   let times: LeaseTimes | null = null

@@ -5,14 +5,14 @@ import { refusalFor, userNow } from '../../../src/kv/auth/rights.js'
 import type { OnClock } from '../../../src/kv/command.js'
 import { leaseOf } from '../../../src/kv/leases.js'
 import type { KvStore } from '../../../src/kv/store.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
 import type { LeaseClock } from './leaseClock.js'
 
 export interface OnClockOptions {
   readonly clock: LeaseClock
   readonly store: () => KvStore
-  readonly readIndex: () => Observable<ReadEvent<unknown>>
+  readonly readIndex: () => Observable<ReadEnding<unknown>>
 }
 
 /**

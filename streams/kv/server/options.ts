@@ -145,6 +145,8 @@ export const tunedKvServer = (options: KvServerOptions) => {
     {
       ...kvServerDefaults,
       state: stateInMemory,
+      // Each of them holds a request of a client.
+      maxProposals: 1 << 16,
       imagesFromBytes,
       otherBytes: (): number => 0,
       limits: {},

@@ -60,7 +60,7 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm,
         const reason = refusalOf(question.user)
         if (reason !== null) return of(encodeJson({ _tag: 'AuthRefused', reason }))
         if (hasMap) return of(encodeJson(ledByMap))
-        const end$ = raft.transferLeadership(question.to ?? undefined)
+        const end$ = raft.transferLeadership(question.to ?? undefined).progress$
         return end$.pipe(
           filter(({ _tag }) => _tag !== 'Started'),
           map(encodeJson),
@@ -93,8 +93,8 @@ class UnsentStages {
   private stages: ReadonlyArray<Parameters<typeof reportedStage>[0]> = []
   private readonly added$ = new Subject<null>()
 
-  constructor(progress: MembershipStory) {
-    progress.subscribe((stage) => {
+  constructor({ progress$ }: MembershipStory) {
+    progress$.subscribe((stage) => {
       this.stages = [...this.stages.filter((former) => !isReplacedBy(former, stage)), stage]
       this.added$.next(null)
     })

@@ -1,14 +1,14 @@
 import { AsyncSubject, type Observable, of, type SchedulerLike, type Subscription } from 'rxjs'
 import type { Get, KvRequest, Range } from '../../../src/kv/command.js'
 import type { KvStore } from '../../../src/kv/store.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
 import { answering, type AnsweringOptions, type PendingRead } from './answering.js'
 import { notifySafely } from '../../base/rx/watcher.js'
 
 export interface ReadsOptions extends AnsweringOptions {
-  readonly readIndex: (how: ReadOptions) => Observable<ReadEvent<unknown>>
+  readonly readIndex: (how: ReadOptions) => Observable<ReadEnding<unknown>>
   readonly store: () => KvStore
   readonly scheduler: SchedulerLike
   readonly maxReads: number

@@ -5,14 +5,14 @@ import type { KvStore } from '../../../src/kv/store.js'
 import { type Turns, turnsOf } from '../../base/rx/inTurn.js'
 import { present } from '../../base/rx/present.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import { type Changes, watchFrom, type WatchOptions } from './watch.js'
 
 export interface PresentOptions {
   readonly store: () => KvStore
   /** Replays the index up to which the store has everything. */
   readonly applied$: Observable<number>
-  readonly readIndex: () => Observable<ReadEvent<unknown>>
+  readonly readIndex: () => Observable<ReadEnding<unknown>>
   readonly scheduler: SchedulerLike
 }
 

@@ -140,7 +140,7 @@ const transferring =
       )
     const transfer = replica.raft.transferLeadership(to ?? undefined)
     log('asks for a transfer of the leadership')
-    const end = await firstValueFrom(transfer.pipe(filter((event) => event._tag !== 'Started')))
+    const end = await firstValueFrom(transfer.progress$.pipe(filter((event) => event._tag !== 'Started')))
     return end._tag === 'Transferred' ? done({ leader: end.leader, term: end.term }) : failed(end._tag, transferSentence(end))
   }
 
@@ -150,7 +150,7 @@ const changingMembers =
   async ({ change }, { signal, write, log }) => {
     const other = notLeading(replica)
     if (other !== null) return other
-    const stage$ = replica.raft.changeMembership(change).pipe(map(reportedStage), takeUntil(whenAborted(signal)))
+    const stage$ = replica.raft.changeMembership(change).progress$.pipe(map(reportedStage), takeUntil(whenAborted(signal)))
     log('asks for a change of the members')
     for await (const stage of iterate(stage$)) {
       const { _tag, ...details } = stage

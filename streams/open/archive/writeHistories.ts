@@ -140,7 +140,7 @@ const readIndexLimitMs = 2_000
 const isBeyondCluster = (store: ArchivedStore, index: number): Observable<boolean> => {
   const server = present(store.raft.state$)
   if (server === null || index <= server.commitIndex) return of(false)
-  return store.raft.readIndex().pipe(
+  return store.raft.readIndex().progress$.pipe(
     map((event) => event._tag === 'Read' && event.value < index),
     first((isBeyond) => isBeyond, false),
     timeout({ first: readIndexLimitMs, with: () => of(false), scheduler: store.scheduler }),

@@ -20,7 +20,7 @@ import { noReceipts } from '../../../src/store/log/receipts.js'
 import { noSweeps } from '../../../src/store/log/sweeps.js'
 import { inPieces, snapshotOf } from '../../store/log/snapshots.js'
 import { BackupError, type Contents, type LazySnapshot } from './format.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 
 /** The present state of a store. */
@@ -74,7 +74,7 @@ export const raftContents = <C>(
   scheduler: SchedulerLike = defaultClock,
 ): ((options: WaitOptions) => Promise<Contents>) => {
   // A read is answered when the state machine has its commands. `lastApplied` may say so only a step later.
-  const shown = (event: ReadEvent<LogIndex>): Observable<ReadEvent<LogIndex>> =>
+  const shown = (event: ReadEnding<LogIndex>): Observable<ReadEnding<LogIndex>> =>
     event._tag !== 'Read'
       ? of(event)
       : raft.state$.pipe(
@@ -83,7 +83,7 @@ export const raftContents = <C>(
           map(() => event),
           defaultIfEmpty(stopped),
         )
-  const readIndex = (): Observable<ReadEvent<LogIndex>> => raft.readIndex().pipe(mergeMap(shown))
+  const readIndex = (): Observable<ReadEnding<LogIndex>> => raft.readIndex().progress$.pipe(mergeMap(shown))
   const servers = linearizableReads({ readIndex, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
   return async (options) => {
     for (let attempt = 0; attempt < maxAttempts; attempt++) {

@@ -1,4 +1,4 @@
-import { ReplaySubject, type SchedulerLike } from 'rxjs'
+import { ReplaySubject, type SchedulerLike, Subject } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 
 /** A condition that has ended is forgotten after this time. */
@@ -12,12 +12,21 @@ const maxConditions = 64
 export class Events {
   /** Replays the last events, so that a subscriber sees those of the start too. */
   readonly event$ = new ReplaySubject<ReplicaEvent>(64)
+  /** The events that come when the server has stopped, such as the failure of a later call. Only the log gets them. */
+  readonly afterEnd$ = new Subject<ReplicaEvent>()
+  private hasEnded = false
   private readonly conditions = new Map<string, { reportAt: number; seenAt: number }>()
 
   constructor(private readonly scheduler: Pick<SchedulerLike, 'now'>) {}
 
   report(event: ReplicaEvent): void {
-    this.event$.next(event)
+    if (this.hasEnded) this.afterEnd$.next(event)
+    else this.event$.next(event)
+  }
+
+  end(): void {
+    this.hasEnded = true
+    this.event$.complete()
   }
 
   readonly notice = (message: string, level: ReplicaEvent['level'] = 'warn'): void => this.report({ _tag: 'Notice', level, message })

@@ -47,7 +47,7 @@ export interface Drivers {
     readonly leader$: Observable<string | null>
     readonly configuration$: Observable<unknown>
     readonly readIndex: () => Observable<Tagged>
-    readonly changeMembership: (change: Parameters<Raft['changeMembership']>[0]) => Observable<Tagged>
+    readonly changeMembership: Raft['changeMembership']
   }
   readonly port: PeerPort
   readonly record: Pick<ClusterRecordStorage, 'write'>
@@ -137,13 +137,14 @@ const reading = ({ raft }: Drivers): Observable<AutopilotEvent> =>
 
 const repairing = ({ raft }: Drivers, repair: Repair): Observable<AutopilotEvent> => {
   const add = (repair.change.add ?? []).map((member) => ({ ...member, learner: true }))
-  const stage$ = raft.changeMembership({ ...repair.change, add })
+  const stage$ = raft.changeMembership({ ...repair.change, add }).progress$
   return reaches(stage$, 'Committed').pipe(map((isCommitted) => ({ _tag: 'RepairEnded', repair, isCommitted })))
 }
 
-/** Emits once: whether a call comes to that stage before it ends. */
+/** Emits once: whether a call comes to that stage before it ends or fails. */
 const reaches = (stage$: Observable<Tagged>, tag: 'Read' | 'Committed'): Observable<boolean> =>
   stage$.pipe(
     map(({ _tag }) => _tag === tag),
     first(Boolean, false),
+    catchError(() => of(false)),
   )

@@ -34,7 +34,7 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate, pending
       const proposal = clients.propose(command)
       pending.count++
       pending.bytes += command.length
-      proposal.subscribe((event) => {
+      proposal.listen((event) => {
         if (event._tag === 'Appended' || event._tag === 'Committed') return
         pending.count--
         pending.bytes -= command.length

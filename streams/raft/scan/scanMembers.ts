@@ -10,7 +10,7 @@ import { liveOf, type LiveScan } from './live.js'
 import type { Outcome } from './outcome.js'
 import { readableState, whyUnreadable } from './readability.js'
 import type { RunningScan } from './runningScan.js'
-import { ScanProposal } from './scanProposal.js'
+import { type PlainProposal, ScanProposal } from './scanProposal.js'
 
 type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
   Record<'read$' | 'propose' | 'snapshot', unknown> & {
@@ -31,7 +31,7 @@ export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Membe
   },
   // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
   propose: (command: C, how?: WaitOptions & { readonly idempotencyKey?: unknown }) =>
-    new ScanProposal(raft.propose(command, how), how?.idempotencyKey !== undefined),
+    new ScanProposal(raft.propose(command, how) as PlainProposal<unknown>, how?.idempotencyKey !== undefined),
   snapshot: () => {
     throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')
   },

@@ -1,11 +1,11 @@
-import { map } from 'rxjs'
+import { either } from 'fp-ts'
 import { BrandedError } from '../../../src/brandedError.js'
 import { culpritOf, type Failure } from '../../../src/scan/code.js'
-import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
-import { Awaitable } from '../../base/callHandle.js'
+import type { WaitOptions } from '../../base/abort.js'
+import { CallHandle, type CallKind, subscribeByListening } from '../../base/calls/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { AppliedEarlier, Declined, KeyedCall, KeyRefused, Threw } from '../server/scanRaft.js'
-import { ProposalError, type ProposalEvent } from '../sinks/proposal.js'
+import { ProposalError, type ProposalErrorReason, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
 import { IdempotencyError } from './idempotencyError.js'
 import type { Outcome } from './outcome.js'
 
@@ -42,62 +42,80 @@ const sentence = (end: Threw | Declined<unknown>, failure: Blame): string =>
     ? `${culpritOf(failure)}, so the command has changed nothing. ${describeThrown(end.error)}`
     : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
 
-type Progress<R> = ProposalEvent<R> | Aborted
-type AppliedEvent<R> = Extract<Progress<R>, { readonly _tag: 'Applied' }>
-type ScanEvent<R> = Progress<R> | Threw | Declined<unknown> | AppliedEarlier | KeyRefused
-type Settled<R> = AppliedEvent<R> | AppliedEarlier | Declined<unknown>
+type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
+type Verdict<R> = AppliedEvent<R> | AppliedEarlier | Declined<unknown>
+type ScanEvent<R> = ProposalEvent<R> | Verdict<R>
+type ScanFailure = ProposalErrorReason | Threw | Declined<unknown> | AppliedEarlier | KeyRefused
+
+/** The proposal of the plain server below a scan. Its result is the outcome of the reducer. */
+export type PlainProposal<R> = CallHandle<ProposalEvent<Outcome<R>>, Outcome<R>, ProposalErrorReason>
 
 /** Only a call with an idempotency key ends as `AppliedEarlier` or `KeyRefused`. The types of `propose` say so. */
-export class ScanProposal<R> extends Awaitable<ScanEvent<R>, R> implements KeyedCall<R, unknown> {
+export class ScanProposal<R> extends CallHandle<ScanEvent<R>, R, ScanFailure> implements KeyedCall<R, unknown> {
+  /** What the state machine has answered. Its error knows more than its event. */
+  private answered: Exclude<Outcome<R>, { readonly _tag: 'Repeat' }> | AppliedEarlier | undefined
+
   constructor(
-    private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>,
+    private readonly plain: PlainProposal<R>,
     private readonly hasKey: boolean,
   ) {
-    super((subscriber) => call$.pipe(map((event) => (event._tag === 'Applied' ? eventOf(event.result) : event))).subscribe(subscriber))
+    super(subscribeByListening)
+    plain.receive()
+    this.madeAt(plain.origin!).reportWhenEnded()
   }
 
-  async outcome(options?: WaitOptions): Promise<Settled<R>> {
-    return verdictOf(await this.ending(options), this.hasKey)
+  outcome(options?: WaitOptions): Promise<Verdict<R>> {
+    return this.settled(options, (event) => {
+      if (event._tag === 'Appended' || event._tag === 'Committed') return null
+      return event._tag === 'Applied' || event._tag === 'AppliedEarlier' || event._tag === 'Declined'
+        ? either.right(event)
+        : either.left(event)
+    })
   }
 
-  async result(options?: WaitOptions): Promise<R> {
-    const verdict = verdictOf(await this.ending(options), this.hasKey)
-    if (verdict._tag === 'Declined') throw new ReducerError(verdict)
-    if (verdict._tag === 'AppliedEarlier') throw new IdempotencyError(verdict)
-    return verdict.result
+  get kind(): CallKind<ScanFailure> {
+    return proposalKind as CallKind<ScanFailure>
   }
 
-  private ending(options: WaitOptions | undefined): Promise<Outcome<R>> {
-    const ending = this.call$.result(options)
-    return this.hasKey ? ending.catch(adviseRepeat) : ending
+  endOf(event: ScanEvent<R> | ScanFailure): either.Either<ScanFailure, R> | null {
+    if (event._tag === 'Appended' || event._tag === 'Committed') return null
+    return event._tag === 'Applied' ? either.right(event.result) : either.left(event)
+  }
+
+  indeterminate(): ScanFailure {
+    return this.plain.indeterminate()
+  }
+
+  override listen(onEvent: (event: ScanEvent<R> | ScanFailure) => void, onError: (error: unknown) => void): void {
+    this.plain.listen((event) => onEvent(this.eventOf(event)), onError)
+  }
+
+  override errorOf(failure: ScanFailure, cause?: ErrorOptions): Error {
+    const { answered, hasKey } = this
+    if (failure._tag === 'Threw' || failure._tag === 'Declined')
+      return new ReducerError(failure, answered?._tag === 'Threw' ? answered : {})
+    if (isOfKey(failure)) return new IdempotencyError(failure)
+    if (answered?._tag === 'NoResult') return noResultError(answered, hasKey)
+    const error = this.plain.errorOf(failure, cause)
+    if (!hasKey || failure._tag !== 'Indeterminate') return error
+    return Object.assign(error, { mayRepeat: true, message: `${error.message} Repeat the call with the same idempotency key.` })
+  }
+
+  private eventOf(event: ProposalEvent<Outcome<R>> | ProposalErrorReason): ScanEvent<R> | ScanFailure {
+    if (event._tag !== 'Applied') return event
+    const outcome = (this.answered = event.result._tag === 'Repeat' ? event.result.first : event.result)
+    // The call has dealt with the other refusals of a key by itself.
+    if (outcome._tag === 'KeyRefused') return { _tag: outcome.why as KeyRefused['_tag'] }
+    if (outcome._tag === 'NoResult') return { _tag: 'Indeterminate', index: outcome.index }
+    return outcome._tag === 'Threw' ? { _tag: 'Threw', index: outcome.index, error: outcome.error() } : outcome
   }
 }
 
-const adviseRepeat = (error: unknown): never => {
-  if (error instanceof ProposalError && error.mayBeApplied)
-    Object.assign(error, { mayRepeat: true, message: `${error.message} Repeat the call with the same idempotency key.` })
-  throw error
-}
+const isOfKey = (failure: ScanFailure): failure is KeyRefused | AppliedEarlier =>
+  failure._tag === 'AppliedEarlier' || failure._tag === 'DifferentCommand' || failure._tag === 'TooManyKeys'
 
-const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })
-
-/** The call has dealt with the other refusals of a key by itself. */
-const refusalOf = ({ why }: Extract<Outcome, { readonly _tag: 'KeyRefused' }>): KeyRefused => ({ _tag: why as KeyRefused['_tag'] })
-
-const eventOf = <R>(outcome: Outcome<R> | AppliedEarlier): ScanEvent<R> => {
-  if (outcome._tag === 'Repeat') return eventOf(outcome.first)
-  if (outcome._tag === 'KeyRefused') return refusalOf(outcome)
-  if (outcome._tag === 'NoResult') return { _tag: 'Indeterminate', index: outcome.index }
-  return outcome._tag === 'Threw' ? threwOf(outcome) : outcome
-}
-
-const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier, hasKey: boolean): Settled<R> => {
-  if (outcome._tag === 'Repeat') return verdictOf(outcome.first, hasKey)
-  if (outcome._tag === 'KeyRefused') throw new IdempotencyError(refusalOf(outcome))
-  if (outcome._tag === 'Threw') throw new ReducerError(threwOf(outcome), outcome)
-  if (outcome._tag !== 'NoResult') return outcome
-  const { index, cause } = outcome
+const noResultError = ({ index, cause }: Extract<Outcome, { readonly _tag: 'NoResult' }>, hasKey: boolean): ProposalError => {
   const advice = hasKey ? 'so repeat it only with the same idempotency key' : 'so do not repeat it'
   const message = `The command was applied, ${advice}. But the code of this server cannot compute its result: ${describeThrown(cause)}`
-  throw Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message, mayRepeat: hasKey })
+  return Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message, mayRepeat: hasKey })
 }

@@ -1,6 +1,7 @@
 import type { Patch } from 'immer'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
+import type { WaitOptions } from '../../base/abort.js'
+import type { Call } from '../../base/calls/awaitable.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { ProposalEvent } from '../sinks/proposal.js'
 import type { ReadEvent } from '../sinks/reading.js'
@@ -46,8 +47,8 @@ export interface ScanMembers<S, R, Input, E = never> {
    */
   readonly value$: IterableObservable<S>
   /** Reads the state with every command that any server acknowledged before the call (thesis §6.4). */
-  readValue(options?: ReadOptions & WaitOptions): Call<ReadEvent<S> | Aborted, S>
-  /** Proposes a command. If the reducer throws, it ends as `Threw`, and `result()` rejects with a `ReducerError`. */
+  readValue(options?: ReadOptions & WaitOptions): Call<ReadEvent<S>, S>
+  /** Proposes a command. If the reducer throws, the call fails with a `ReducerError`. */
   propose(command: Input, options?: WaitOptions): ScanCall<R, E>
   /** @internal Why this server answers no read. Null if it does. */
   readonly whyUnreadable?: () => string | null
@@ -66,7 +67,7 @@ export interface ScanFeed<C> {
 }
 
 /** A value of `outcomes`: a committed command, or a `State` that replaces all that came before. */
-export type ScanOutcome<C, S, R = unknown, E = never> = {
+export type ScanOutcome<C, S, R = unknown, E = unknown extends R ? unknown : never> = {
   readonly position: string
   readonly index: LogIndex
   /** The state after this change, frozen. */
@@ -133,7 +134,7 @@ export interface KeyRefused {
 }
 
 /** A proposal with an idempotency key. */
-export interface KeyedCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw | DeclinedIfAny<E> | AppliedEarlier | KeyRefused, R> {
+export interface KeyedCall<R, E> extends Call<ProposalEvent<R> | DeclinedIfAny<E> | AppliedEarlier, R> {
   /** Resolves with `Applied`, `AppliedEarlier` or `Declined`. Rejects at any other ending. */
   outcome(options?: WaitOptions): Promise<AppliedEvent<R> | AppliedEarlier | DeclinedIfAny<E>>
 }
@@ -169,8 +170,8 @@ export interface Declined<E> {
 type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
 type DeclinedIfAny<E> = [E] extends [never] ? never : Declined<E>
 
-/** A proposal to a `scanMachine`. In place of `Applied` it may end as `Declined` or `Threw`. */
-export interface ScanCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw | DeclinedIfAny<E>, R> {
+/** A proposal to a `scanMachine`. In place of `Applied` it may emit `Declined`. */
+export interface ScanCall<R, E> extends Call<ProposalEvent<R> | DeclinedIfAny<E>, R> {
   /** Resolves with `Applied` and its `result`, or with `Declined` and its `reason`. Rejects at any other ending. */
   outcome(options?: WaitOptions): Promise<AppliedEvent<R> | DeclinedIfAny<E>>
 }

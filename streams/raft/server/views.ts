@@ -1,11 +1,13 @@
 import { filter, identity, map, type Observable, takeUntil, timer } from 'rxjs'
 import { contentIn } from '../../../src/raft/annotated.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
+import type { ReadEnding } from '../sinks/reading.js'
 import { applyFrom } from './changes/applyFrom.js'
 import { changes, type ChangesSources } from './changes/changes.js'
 import { refusedCommand } from './changes/changesError.js'
@@ -23,7 +25,7 @@ interface ViewParts<C, R> {
   readonly states: States
   readonly machine: Pick<MachineSinks<C, R>, 'applied' | 'refused$' | 'readState'>
   readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads'>
-  readonly calls: Pick<ChangesSources<C>, 'readIndex'>
+  readonly calls: Pick<Raft<C, R>, 'readIndex'>
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
@@ -45,12 +47,18 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
       throw refusedCommand(index, entry, cause)
     }
   }
-  const log = { state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }
+  const readIndex = (): Observable<ReadEnding<LogIndex>> => calls.readIndex().progress$
+  const log = { state$, lifecycle, scheduler, scan, readState, readIndex, givenIndex: machine.givenIndex, decode }
   const role$ = replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag)))
   return {
     state$: replaying(states.state$),
     role$,
-    whileLeading: whileLeadingAt(role$, observed.work, whenCurrent({ state$, inspect$: observed.inspect$, hasApplied: scan?.hasApplied })),
+    whileLeading: whileLeadingAt(
+      role$,
+      observed.work,
+      whenCurrent({ state$, inspect$: observed.inspect$, hasApplied: scan?.hasApplied }),
+      scheduler,
+    ),
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(
@@ -74,7 +82,7 @@ const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new Itera
 const replaying = <T>(stream$: Observable<T>): IterableObservable<T> => iterable(stream$.pipe(inOrder()))
 
 const metrics = <C, R>(
-  { observed, tuning, scheduler, wiring }: ServerConfig<C, R>,
+  { observed, tuning, scheduler, wiring, origin }: ServerConfig<C, R>,
   { clients, lifecycle }: ViewParts<C, R>,
 ): Observable<Metrics> =>
   timer(0, tuning.metricsMs, scheduler).pipe(
@@ -85,6 +93,7 @@ const metrics = <C, R>(
         group: observed.group,
         proposals: clients.proposals.counts(),
         reads: clients.reads.counts(),
+        unreceivedFailures: origin.unreceived.total,
         counts: observed.counters.counts(),
         copies: observed.copies.names(),
         storageBytes: observed.openStorage?.sizeBytes() ?? 0,

@@ -4,20 +4,25 @@ import { BrandedError } from '../../../src/brandedError.js'
 import { noLeaderSentence, type TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
-import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import { CallHandle, type CallKind } from '../../base/calls/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
- * The progress of a transfer, in order: started, transferred. Or it ends early, with a `TransferFailure`.
+ * The values of a transfer, in order: started, transferred. It ends early with `TimedOut` or `Indeterminate` if the
+ * chosen server may still take over.
  *
  * @example
  * const isLast = ({ _tag }: TransferEvent) => _tag !== 'Started'
- * server.transferLeadership('n2').pipe(filter(isLast)) // emits once: Transferred, or a TransferFailure
+ * server.transferLeadership('n2').pipe(filter(isLast)) // emits once, or fails with a TransferError
  */
 export type TransferEvent =
   | { readonly _tag: 'Started'; readonly to: NodeId }
   | { readonly _tag: 'Transferred'; readonly leader: NodeId; readonly term: Term }
-  | Exclude<TransferFailure, Aborted>
+  | { readonly _tag: 'TimedOut'; readonly to: NodeId }
+  | { readonly _tag: 'Indeterminate' }
+
+/** The events of a transfer, with its refusals. */
+export type TransferProgress = TransferEvent | Exclude<TransferFailure, Aborted>
 
 /**
  * Why the chosen server does not lead:
@@ -35,7 +40,7 @@ export type TransferFailure =
   | { readonly _tag: 'OtherLeader'; readonly leader: NodeId; readonly term: Term }
   | { readonly _tag: 'Indeterminate' }
 
-/** The error that `result()` rejects with; `reason` says which ending it was. */
+/** The error of a transfer; `reason` says which ending it was. */
 export class TransferError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.TransferError'
@@ -92,20 +97,20 @@ export const transferSentence = (reason: TransferFailure): string => {
   }
 }
 
-export const transferKind: CallKind<TransferFailure> = { Error: TransferError }
+export const transferKind: CallKind<TransferFailure> = { name: 'transfer', Error: TransferError }
 
 /**
  * A transfer of leadership: an Observable of its progress. It replays to late subscribers and completes with its last
- * event. The call starts the transfer once; subscribing and unsubscribing only watch it.
- * `result()` resolves with the new leader, or rejects with a `TransferError`.
+ * event, or fails with a `TransferError`. The call starts the transfer once; subscribing and unsubscribing only watch
+ * it. `result()` resolves with the new leader, or rejects with a `TransferError`.
  *
  * @example
  * server.transferLeadership('n2').subscribe((event) => console.log(event._tag)) // Started, Transferred
  * const { leader } = await server.transferLeadership().result()
  */
-export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, TransferFailure> {
+export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, Exclude<TransferFailure, Aborted>> {
   /** It holds at most two events. */
-  private readonly event$ = new ReplaySubject<TransferEvent>(2)
+  private readonly event$ = new ReplaySubject<TransferProgress>(2)
 
   /** @internal */
   constructor() {
@@ -113,12 +118,12 @@ export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, Tra
   }
 
   /** @internal */
-  protected get kind(): CallKind<TransferFailure> {
+  get kind(): CallKind<TransferFailure> {
     return transferKind
   }
 
   /** @internal */
-  endOf(event: TransferEvent): either.Either<TransferFailure, NewLeader> | null {
+  endOf(event: TransferProgress): either.Either<Exclude<TransferFailure, Aborted>, NewLeader> | null {
     if (event._tag === 'Started') return null
     return event._tag === 'Transferred' ? either.right({ leader: event.leader, term: event.term }) : either.left(event)
   }
@@ -129,8 +134,9 @@ export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, Tra
   }
 
   /** @internal */
-  tell(event: TransferEvent): void {
+  tell(event: TransferProgress): void {
     this.event$.next(event)
     if (event._tag !== 'Started') this.event$.complete()
+    if (event._tag !== 'Started' && event._tag !== 'Transferred') this.report(event)
   }
 }

@@ -3,6 +3,7 @@ import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { checkNames } from '../../../src/options/names.js'
+import { type CallOrigin, consoleOrigin } from '../../base/calls/unreceived.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { present } from '../../base/rx/present.js'
@@ -14,6 +15,8 @@ export interface MembershipOptions {
   readonly scheduler: SchedulerLike
   /** The time limit for new voters that receive nothing. Then the change gives up, and they stay learners. */
   readonly catchUpTimeoutMs: number
+  /** @internal Default: a failure that nothing has received is logged on the console. */
+  readonly origin?: CallOrigin | undefined
 }
 
 /** Changes of members, as a sink, and the way to ask for one. */
@@ -42,9 +45,10 @@ const maxChanges = 16
  * const sinks = [operators.sink]
  */
 export const membership = (options: MembershipOptions): MembershipSink => {
-  checkNames(options, ['scheduler', 'catchUpTimeoutMs'])
+  checkNames(options, ['scheduler', 'catchUpTimeoutMs', 'origin'])
   const operators = new Operators(options)
-  return { sink: operators.sink, changeMembership: (request) => operators.changeMembership(request) }
+  const { origin = consoleOrigin(options.scheduler) } = options
+  return { sink: operators.sink, changeMembership: (request) => operators.changeMembership(request).madeAt(origin) }
 }
 
 class Operators {

@@ -9,7 +9,7 @@ import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Progress } from '../../../src/raft/state/progress.js'
 import type { Sending } from '../../../src/raft/state/snapshots.js'
-import type { MembershipStage, MembershipStory } from './membershipProgress.js'
+import type { MembershipProgress, MembershipStory } from './membershipProgress.js'
 
 /**
  * A server to add. With `learner: true` it gets the log but never votes. Otherwise it votes as soon as it has caught
@@ -228,7 +228,7 @@ export class MembershipPlan {
     return this.#newcomers.some((newcomer) => newcomer.id === id)
   }
 
-  #end(stage: MembershipStage): void {
+  #end(stage: MembershipProgress): void {
     if (this.#over) return
     this.#over = true
     this.#deadline?.unsubscribe()

@@ -6,7 +6,7 @@ import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Aborted } from '../../base/abort.js'
-import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import { CallHandle, type CallKind } from '../../base/calls/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -18,12 +18,11 @@ import { type Stopped, stoppedSentence } from './stopped.js'
  *  - `Joint`: the configuration with old and new voters is committed; both decide together (§6);
  *  - `Committed`: the change is done.
  *
- * A change skips the stages that it does not need. Or it ends early: with a refusal, which says what did not change, or
- * with `Indeterminate`.
+ * A change skips the stages that it does not need. It ends early with `Indeterminate` if it may still be committed.
  *
  * @example
  * const isLast = ({ _tag }: MembershipStage) => !['Added', 'CatchingUp', 'CaughtUp', 'Joint'].includes(_tag)
- * server.changeMembership({ remove: ['n3'] }).pipe(filter(isLast)) // emits once: Committed, or a MembershipFailure
+ * server.changeMembership({ remove: ['n3'] }).pipe(filter(isLast)) // emits once, or fails with a MembershipError
  */
 export type MembershipStage =
   | { readonly _tag: 'Added'; readonly ids: ReadonlyArray<NodeId>; readonly index: LogIndex }
@@ -37,7 +36,10 @@ export type MembershipStage =
   | { readonly _tag: 'CaughtUp'; readonly ids: ReadonlyArray<NodeId> }
   | { readonly _tag: 'Joint'; readonly index: LogIndex; readonly configuration: Configuration }
   | { readonly _tag: 'Committed'; readonly index: LogIndex; readonly configuration: Configuration }
-  | Exclude<MembershipFailure, Aborted>
+  | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
+
+/** The stages of a change of members, with its refusals. */
+export type MembershipProgress = MembershipStage | Exclude<MembershipFailure, Aborted>
 
 /**
  * Why a change of members did not finish. It was refused, or the server has `Stopped` or the signal was `Aborted`
@@ -46,7 +48,7 @@ export type MembershipStage =
  */
 export type MembershipFailure = MembershipRefusal | Stopped | Aborted | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
-/** The error that `result()` rejects with. `reason` says how the change ended. */
+/** The error of a change of members. `reason` says how the change ended. */
 export class MembershipError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.MembershipError'
@@ -77,22 +79,23 @@ export const membershipFailure = (reason: MembershipFailure): string => {
     : membershipSentence(reason)
 }
 
-export const membershipKind: CallKind<MembershipFailure> = { Error: MembershipError }
+export const membershipKind: CallKind<MembershipFailure> = { name: 'change of members', Error: MembershipError }
 
 /**
- * A change of members: an Observable of its progress. The call starts the change once; subscribing and unsubscribing
- * only watch it. A late subscriber gets the stages from the beginning, with only the last `CatchingUp` of each server.
+ * A change of members: an Observable of its progress, which fails at a refusal. The call starts the change once;
+ * subscribing and unsubscribing only watch it. A late subscriber gets the stages from the beginning, with only the last
+ * `CatchingUp` of each server.
  * `result()` resolves with the last committed configuration, or rejects with a `MembershipError`.
  *
  * @example
  * server.changeMembership({ add: [{ id: 'n4' }] }).subscribe((stage) => console.log(stage._tag)) // Added, CatchingUp, …
  * console.log(await server.changeMembership({ remove: ['n3'] }).result()) // the configuration
  */
-export class MembershipStory extends CallHandle<MembershipStage, Configuration, MembershipFailure> {
+export class MembershipStory extends CallHandle<MembershipStage, Configuration, Exclude<MembershipFailure, Aborted>> {
   /** It holds at most one `CatchingUp` for each server, and one of each other stage. */
-  private stages: ReadonlyArray<MembershipStage> = []
+  private stages: ReadonlyArray<MembershipProgress> = []
   private ended = false
-  private readonly watchers = new Set<Subscriber<MembershipStage>>()
+  private readonly watchers = new Set<Subscriber<MembershipProgress>>()
 
   constructor() {
     super((subscriber) => {
@@ -104,12 +107,12 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
   }
 
   /** @internal */
-  protected get kind(): CallKind<MembershipFailure> {
+  get kind(): CallKind<MembershipFailure> {
     return membershipKind
   }
 
   /** @internal */
-  endOf(event: MembershipStage): either.Either<MembershipFailure, Configuration> | null {
+  endOf(event: MembershipProgress): either.Either<Exclude<MembershipFailure, Aborted>, Configuration> | null {
     if (isInFlight(event)) return null
     return event._tag === 'Committed' ? either.right(event.configuration) : either.left(event)
   }
@@ -120,19 +123,20 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
   }
 
   /** @internal */
-  tell(stage: MembershipStage): void {
+  tell(stage: MembershipProgress): void {
     this.stages = [...this.stages.filter((former) => !isReplacedBy(former, stage)), stage]
     this.ended = !isInFlight(stage)
     for (const watcher of [...this.watchers]) {
       watcher.next(stage)
       if (this.ended) watcher.complete()
     }
+    if (this.ended && stage._tag !== 'Committed') this.report(stage)
   }
 }
 
-const isInFlight = (stage: MembershipStage): stage is Exclude<MembershipStage, { readonly _tag: 'Committed' } | MembershipFailure> =>
+const isInFlight = (stage: MembershipProgress): stage is Exclude<MembershipProgress, { readonly _tag: 'Committed' } | MembershipFailure> =>
   stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
 
 /** True if the stage replaces a former one, because it reports how much more of the log the same server has. */
-export const isReplacedBy = (former: MembershipStage, stage: MembershipStage): boolean =>
+export const isReplacedBy = (former: MembershipProgress, stage: MembershipProgress): boolean =>
   former._tag === 'CatchingUp' && stage._tag === 'CatchingUp' && former.id === stage.id

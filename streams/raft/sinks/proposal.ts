@@ -4,39 +4,47 @@ import { BrandedError } from '../../../src/brandedError.js'
 import { isTemporary, noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
-import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import { CallHandle, type CallKind } from '../../base/calls/callHandle.js'
 import { completeSafely, type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 import { apart } from '../../base/asyncContext.js'
 
 /**
- * The progress of a proposal, in order: appended, committed, applied. Or it ends early:
- *
- *  - `NotLeader`, `Overloaded`, `Transferring`: nothing was appended. Proposing it again is safe;
- *  - `Stopped`: nothing was appended, and this server never takes another proposal;
- *  - `Indeterminate`: the server stopped, or lost the leader, before it knew. The command may still be committed.
- *    Propose it again only if applying it twice does no harm, or if a session prevents that (§8).
+ * The values of a proposal, in order: appended, committed, applied. It ends early with `Indeterminate` if the server
+ * stopped, or lost the leader, before it knew. The command may then still be committed. Propose it again only if
+ * applying it twice does no harm, or if a session prevents that (§8).
  *
  * @example
  * const isLast = ({ _tag }: ProposalEvent) => _tag !== 'Appended' && _tag !== 'Committed'
- * server.propose(1).pipe(filter(isLast)) // emits once: Applied, or a ProposalFailure
+ * server.propose(1).pipe(filter(isLast)) // emits Applied or Indeterminate, or fails with a ProposalError
  */
 export type ProposalEvent<R = unknown> =
   | { readonly _tag: 'Appended'; readonly index: LogIndex; readonly term: Term }
   | { readonly _tag: 'Committed'; readonly index: LogIndex }
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
-  | ProposalFailure
+  | Indeterminate
+
+interface Indeterminate {
+  readonly _tag: 'Indeterminate'
+  readonly index: LogIndex | null
+}
 
 /**
- * Why a proposal has no result: it was refused, its signal was `Aborted` before, or it is `Indeterminate` and may have
- * been done.
+ * Why a proposal has no result:
+ *
+ *  - `NotLeader`, `Overloaded`, `Transferring`, `Aborted`: nothing was appended. Proposing it again is safe;
+ *  - `Stopped`: nothing was appended, and this server never takes another proposal;
+ *  - `Indeterminate`: it may have been done.
  */
 export type ProposalErrorReason = ProposalFailure | Aborted
 
 /** The early ends of a proposal that has begun. */
-export type ProposalFailure = Refusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
+export type ProposalFailure = Refusal | Stopped | Indeterminate
 
-/** The error that `result()` rejects with; `reason` says which ending it was. */
+/** The events of a proposal, with its refusals. */
+export type ProposalProgress<R = unknown> = ProposalEvent<R> | ProposalFailure
+
+/** The error of a proposal; `reason` says which ending it was. */
 export class ProposalError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.ProposalError'
@@ -76,22 +84,23 @@ const sentence = (reason: ProposalErrorReason): string => {
 const nobody: ReadonlyArray<never> = []
 
 /** All proposals share one function. A closure for each would be most of a proposal's memory. */
-function watch<R>(this: Proposal<R>, subscriber: Subscriber<ProposalEvent<R>>): void {
+function watch<R>(this: Proposal<R>, subscriber: Subscriber<ProposalProgress<R>>): void {
   this.watch(subscriber)
 }
 
-export const proposalKind: CallKind<ProposalErrorReason> = { Error: ProposalError }
+export const proposalKind: CallKind<ProposalErrorReason> = { name: 'proposal', Error: ProposalError }
 
 /**
  * A command that was proposed: an Observable of its progress. It replays to late subscribers and completes with its
- * last event. `propose` makes the proposal once; subscribing and unsubscribing only watch it.
+ * last event, or fails with a `ProposalError` if nothing was appended. `propose` makes the proposal once; subscribing
+ * and unsubscribing only watch it.
  * `result()` resolves with the state machine's result, or rejects with a `ProposalError`.
  *
  * @example
- * server.propose(1).subscribe((event) => console.log(event._tag)) // Appended, Committed, Applied: or one refusal
+ * server.propose(1).subscribe((event) => console.log(event._tag)) // Appended, Committed, Applied
  * console.log(await server.propose(1).result())
  */
-export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, ProposalErrorReason> {
+export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, ProposalFailure> {
   // There may be a million proposals a second. So a proposal keeps its progress as a few fields, and makes the events
   // from them again.
   /** @internal */
@@ -99,9 +108,9 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   /** @internal */
   term: Term = term(0)
   private committed = false
-  private ending: ProposalEvent<R> | null = null
-  private watcher: Listener<ProposalEvent<R>> | null = null
-  private others: ReadonlyArray<Listener<ProposalEvent<R>>> = nobody
+  private ending: ProposalProgress<R> | null = null
+  private watcher: Listener<ProposalProgress<R>> | null = null
+  private others: ReadonlyArray<Listener<ProposalProgress<R>>> = nobody
 
   constructor(
     /** @internal */
@@ -110,29 +119,35 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
     super(watch)
   }
 
-  /**
-   * Subscribes to the progress. RxJS prescribes the signature. A proposal never fails, so the second function is never
-   * called.
-   */
+  /** Watches the proposal. Without a function for errors, a refusal ends only this subscription, and is logged. */
   override subscribe(
-    observerOrNext?: Partial<Observer<ProposalEvent<R>>> | ((event: ProposalEvent<R>) => void) | null,
-    _error?: ((error: unknown) => void) | null,
+    first?: Partial<Observer<ProposalEvent<R>>> | ((event: ProposalEvent<R>) => void) | null,
+    error?: ((error: unknown) => void) | null,
     complete?: (() => void) | null,
   ): Subscription {
-    if (typeof observerOrNext !== 'function') return super.subscribe(observerOrNext ?? {})
-    if (complete) return super.subscribe({ next: observerOrNext, complete })
-    const watcher = new Watcher((event: ProposalEvent<R>) => apart(() => observerOrNext(event)))
+    if (typeof first !== 'function' || error || complete) return super.subscribe(first, error, complete)
+    return this.watchApart((event) => this.isRefusal(event) || first(event))
+  }
+
+  /** @internal A cheap `progress$.subscribe`, for the path of each request. */
+  follow(onEvent: (event: ProposalProgress<R>) => void): Subscription {
+    this.receive()
+    return this.watchApart(onEvent)
+  }
+
+  private watchApart(onEvent: (event: ProposalProgress<R>) => unknown): Subscription {
+    const watcher = new Watcher((event: ProposalProgress<R>) => apart(() => onEvent(event)))
     this.watch(watcher)
     return watcher
   }
 
   /** @internal */
-  protected override listen(onEvent: (event: ProposalEvent<R>) => void): void {
+  override listen(onEvent: (event: ProposalProgress<R>) => void): void {
     this.watch(new Watcher(onEvent))
   }
 
   /** @internal */
-  watch(listener: Listener<ProposalEvent<R>>): void {
+  watch(listener: Listener<ProposalProgress<R>>): void {
     if (this.index > 0) listener.next(this.appendedEvent())
     if (this.committed) listener.next(this.committedEvent())
     if (this.ending !== null) {
@@ -143,18 +158,18 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   }
 
   /** @internal */
-  protected get kind(): CallKind<ProposalErrorReason> {
+  get kind(): CallKind<ProposalErrorReason> {
     return proposalKind
   }
 
   /** @internal */
-  endOf(event: ProposalEvent<R>): either.Either<ProposalErrorReason, R> | null {
+  endOf(event: ProposalProgress<R>): either.Either<ProposalFailure, R> | null {
     if (event._tag === 'Appended' || event._tag === 'Committed') return null
     return event._tag === 'Applied' ? either.right(event.result) : either.left(event)
   }
 
   /** @internal */
-  indeterminate(): ProposalErrorReason {
+  indeterminate(): ProposalFailure {
     return { _tag: 'Indeterminate', index: this.index > 0 ? this.index : null }
   }
 
@@ -172,7 +187,7 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   }
 
   /** @internal */
-  end(event: ProposalEvent<R>): void {
+  end(event: ProposalProgress<R>): void {
     const { watcher, others } = this
     this.ending = event
     this.watcher = null
@@ -183,20 +198,21 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
       other.next(event)
       completeSafely(other)
     }
+    if (event._tag !== 'Applied') this.report(event)
   }
 
-  private emit(event: ProposalEvent<R>): void {
+  private emit(event: ProposalProgress<R>): void {
     // A listener that joins during this event gets it by replay.
     const { watcher, others } = this
     watcher?.next(event)
     for (const other of others) other.next(event)
   }
 
-  private appendedEvent(): ProposalEvent<R> {
+  private appendedEvent(): ProposalProgress<R> {
     return { _tag: 'Appended', index: this.index, term: this.term }
   }
 
-  private committedEvent(): ProposalEvent<R> {
+  private committedEvent(): ProposalProgress<R> {
     return { _tag: 'Committed', index: this.index }
   }
 }

@@ -1,9 +1,9 @@
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Proposal, ProposalEvent } from './proposal.js'
+import type { Proposal, ProposalProgress } from './proposal.js'
 
 /** Ends a proposal with its last event. */
-export type End<R> = (proposal: Proposal<R>, event: ProposalEvent<R>) => void
+export type End<R> = (proposal: Proposal<R>, event: ProposalProgress<R>) => void
 
 /** Appended proposals that have not ended, in the order of their indexes. At most `maxProposals`. */
 export class ProposalQueue<R> {

@@ -6,11 +6,12 @@ import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { byteArray } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
+import { type CallOrigin, consoleOrigin } from '../../base/calls/unreceived.js'
 import { endTimeSlice } from '../../base/time/clock.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
 import { LeaderWait } from './leaderWait.js'
-import { Proposal, type ProposalEvent, type ProposalFailure } from './proposal.js'
+import { Proposal, type ProposalProgress, type ProposalFailure } from './proposal.js'
 import { ProposalQueue } from './proposalQueue.js'
 import { stopped } from './stopped.js'
 
@@ -48,6 +49,10 @@ export interface ProposalsOptions<R = unknown> {
   readonly mayPassOn?: (() => boolean) | undefined
   /** @internal */
   readonly retries?: Retries | undefined
+  /** @internal The memory for the proposals that have not ended. Beyond it, the next one is `Overloaded`. */
+  readonly room?: number | undefined
+  /** @internal Default: a failure that nothing has received is logged on the console. */
+  readonly origin?: CallOrigin | undefined
 }
 
 /** @internal The calls that propose their commands again, ahead of all later proposals. */
@@ -122,10 +127,19 @@ export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => 
     'termOfWork',
     'mayPassOn',
     'retries',
+    'origin',
+    'room',
   ])
   const clients = new Clients(options)
-  return { sink: clients.sink, propose: (command) => clients.propose(command), counts: () => clients.counts() }
+  const { origin = consoleOrigin(options.scheduler) } = options
+  return { sink: clients.sink, propose: (command) => clients.propose(command).madeAt(origin), counts: () => clients.counts() }
 }
+
+/** The memory of a pending proposal of a scan, beside its command. */
+const proposalBytes = 1_280
+
+/** Only a replica knows its heap. */
+const defaultRoom = 512 << 20
 
 class Clients<R> {
   /** The proposals of this turn. */
@@ -141,6 +155,8 @@ class Clients<R> {
   #reached = logIndex(0)
   #requests = 0
   #pending = 0
+  /** The memory of the pending proposals. */
+  #bytes = 0
   readonly #ended = { applied: 0, refused: 0, indeterminate: 0 }
   #server: Server | null = null
   /** The last term whose leader this server has known. */
@@ -177,12 +193,14 @@ class Clients<R> {
 
   propose(command: Uint8Array): Proposal<R> {
     byteArray('command', command)
-    const { maxCommandBytes, maxProposals } = this.options
+    const { maxCommandBytes, maxProposals, room = defaultRoom } = this.options
     const proposal = new Proposal<R>(command)
+    const isFull = this.#pending >= maxProposals || this.#bytes >= room
     this.#pending++
+    this.#bytes += proposalBytes + command.length
     if (this.#out === null) this.#end(proposal, { _tag: 'NotLeader', leader: null })
     else if (command.length > maxCommandBytes) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxCommandBytes' })
-    else if (this.#pending > maxProposals) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
+    else if (isFull) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
     else if (this.#isOfEndedLead()) this.#refuseInTurn(proposal)
     else {
       this.#gathered.push(proposal)
@@ -349,8 +367,9 @@ class Clients<R> {
     for (const proposal of batch ?? []) this.#end(proposal, event)
   }
 
-  readonly #end = (proposal: Proposal<R>, event: ProposalEvent<R>): void => {
+  readonly #end = (proposal: Proposal<R>, event: ProposalProgress<R>): void => {
     this.#pending--
+    this.#bytes -= proposalBytes + proposal.command.length
     this.#ended[event._tag === 'Applied' ? 'applied' : event._tag === 'Indeterminate' ? 'indeterminate' : 'refused']++
     proposal.end(event)
     // A client that awaits the result can then propose before the flush, and its command leaves with the commit.

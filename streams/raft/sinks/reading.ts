@@ -4,21 +4,27 @@ import { BrandedError } from '../../../src/brandedError.js'
 import { overloadedSentence, type ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, aborted } from '../../base/abort.js'
-import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import { CallHandle, type CallKind } from '../../base/calls/callHandle.js'
+import { threw } from '../../base/calls/endings.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 import { apart } from '../../base/asyncContext.js'
 
 /**
- * How a read ended:
- *
- *  - `Read`: the state machine has applied everything up to `index`, and `value` was read then;
- *  - `NotLeader`, `Overloaded`: nothing was read. A read changes nothing, so asking again is always safe;
- *  - `Stopped`: nothing was read, and this server never answers another read.
+ * The value of a read: the state machine has applied everything up to `index`, and `value` was read then.
  *
  * @example
- * server.readIndex().subscribe((event: ReadEvent<LogIndex>) => console.log(event._tag)) // Read, or a refusal
+ * server.readIndex().subscribe(({ index }: ReadEvent<LogIndex>) => console.log(index))
  */
-export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
+export interface ReadEvent<A> {
+  readonly _tag: 'Read'
+  readonly index: LogIndex
+  readonly value: A
+}
+
+type ReadFailure = ReadRefusal | Stopped
+
+/** How a read has ended, with its refusals. */
+export type ReadEnding<A> = ReadEvent<A> | ReadFailure
 
 /** A page that was closed has its own sentence. */
 interface PageRefusal {
@@ -26,7 +32,7 @@ interface PageRefusal {
   readonly message: string
 }
 
-/** The error that `result()` rejects with. `reason` says why nothing was read. */
+/** The error of a read. `reason` says why nothing was read. After `Stopped`, this server never answers another one. */
 export class ReadError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.ReadError'
@@ -54,18 +60,18 @@ const sentence = (reason: ReadError['reason']): string => {
     : `The leader changed before the read was confirmed, and is ${reason.leader} now. Nothing was read; try again.`
 }
 
-export const readKind: CallKind<ReadError['reason']> = { Error: ReadError }
+export const readKind: CallKind<ReadError['reason']> = { name: 'read', Error: ReadError }
 
 /**
- * A read: an Observable that emits how it ended, and completes. It replays that to late subscribers. The call starts
- * the read once; subscribing and unsubscribing only watch it.
+ * A read: an Observable that emits its value, or fails with a `ReadError`. It replays that to late subscribers. The
+ * call starts the read once; subscribing and unsubscribing only watch it.
  * `result()` resolves with the value, or rejects with a `ReadError`.
  *
  * @example
  * console.log(await server.readIndex().result()) // an index: the state machine has applied everything up to it
  */
-export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']> {
-  private readonly end$ = new AsyncSubject<ReadEvent<A>>()
+export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadFailure> {
+  private readonly end$ = new AsyncSubject<ReadEnding<A>>()
 
   /** @internal */
   constructor(private readonly read: (index: LogIndex) => A) {
@@ -73,17 +79,17 @@ export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']>
   }
 
   /** @internal */
-  protected get kind(): CallKind<ReadError['reason']> {
+  get kind(): CallKind<ReadError['reason']> {
     return readKind
   }
 
   /** @internal */
-  endOf(event: ReadEvent<A>): either.Either<ReadError['reason'], A> | null {
+  endOf(event: ReadEnding<A>): either.Either<ReadFailure, A> | null {
     return event._tag === 'Read' ? either.right(event.value) : either.left(event)
   }
 
   /** @internal */
-  indeterminate(): ReadError['reason'] {
+  indeterminate(): Aborted {
     return aborted
   }
 
@@ -93,17 +99,19 @@ export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']>
     try {
       value = apart(() => this.read(index))
     } catch (error) {
-      return this.end$.error(error)
+      this.end$.error(error)
+      return this.report(threw)
     }
     this.end({ _tag: 'Read', index, value })
   }
 
   /** @internal */
-  refuse(refusal: ReadRefusal | Stopped): void {
+  refuse(refusal: ReadFailure): void {
     this.end(refusal)
+    this.report(refusal)
   }
 
-  private end(event: ReadEvent<A>): void {
+  private end(event: ReadEnding<A>): void {
     this.end$.next(event)
     this.end$.complete()
   }

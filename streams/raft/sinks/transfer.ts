@@ -6,7 +6,7 @@ import { slackOfCall } from '../../../src/raft/lag.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
-import { LeadershipTransfer, type TransferEvent } from './leadershipTransfer.js'
+import { LeadershipTransfer, type TransferProgress } from './leadershipTransfer.js'
 
 /** How long a former leader waits to hear of the new leader. */
 export interface TransfersOptions {
@@ -21,7 +21,7 @@ export interface TransfersOptions {
 export interface TransfersSink {
   readonly sink: Sink
   /** Makes this server hand over, at once and only once. Null: to the voter that has most of its log. */
-  readonly transfer: (to: NodeId | null) => LeadershipTransfer
+  readonly transfer: (to: NodeId | null) => Observable<TransferProgress>
 }
 
 /**
@@ -41,7 +41,7 @@ export interface TransfersSink {
  */
 export const transfers = (options: TransfersOptions): TransfersSink => {
   const operators = new Operators(options)
-  return { sink: operators.sink, transfer: (to) => operators.transfer(to ?? options.successor?.() ?? null) }
+  return { sink: operators.sink, transfer: (to) => operators.transfer(to ?? options.successor?.() ?? null).progress$ }
 }
 
 /** A transfer that the core has not refused. */
@@ -114,7 +114,7 @@ class Operators {
     else inFlight.patience ??= scheduler.schedule(() => this.#end(request, unknown), newLeaderWithinMs + slackOfCall(now))
   }
 
-  #end(request: RequestId, event: TransferEvent): void {
+  #end(request: RequestId, event: TransferProgress): void {
     const ended = this.#inFlight.get(request)
     if (ended === undefined) return
     this.#inFlight.delete(request)
@@ -133,4 +133,4 @@ class Operators {
   }
 }
 
-const unknown: TransferEvent = { _tag: 'Indeterminate' }
+const unknown: TransferProgress = { _tag: 'Indeterminate' }

@@ -65,11 +65,11 @@ export const leading = (raft: TabRaft, tabs$: Observable<Tabs>, scheduler: Sched
       merge(
         seen$.pipe(
           map(([tabs, configuration]) => changeFor(id, configuration, tabs)),
-          exhaustMap((change) => (change === null ? EMPTY : raft.changeMembership(change))),
+          exhaustMap((change) => (change === null ? EMPTY : raft.changeMembership(change).progress$)),
         ),
         seen$.pipe(
           map(([tabs, configuration]) => successorOf(id, configuration, tabs)),
-          exhaustMap((to) => (to === null ? EMPTY : concat(raft.transferLeadership(to), timer(transferAgainMs, scheduler)))),
+          exhaustMap((to) => (to === null ? EMPTY : concat(raft.transferLeadership(to).progress$, timer(transferAgainMs, scheduler)))),
         ),
       ),
     ),

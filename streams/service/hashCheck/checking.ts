@@ -89,7 +89,7 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
     changesOf(({ hashCheck }) => (isAlarmed(hashCheck) ? Math.min(alarmedMs, hashCheckMs ?? Infinity) : hashCheckMs)),
     switchMap((everyMs) => (everyMs === null ? EMPTY : interval(everyMs, scheduler))),
     map(dueCheck),
-    exhaustMap((command) => (command === null ? EMPTY : raft.propose(encode(command)))),
+    exhaustMap((command) => (command === null ? EMPTY : raft.propose(encode(command)).progress$)),
   )
 
   const hash = (store: S): Observable<number | null> => {
@@ -110,7 +110,9 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
       const own = ownIn(store$.value)
       return own !== undefined && (!own.hasReported || (hashed !== null && hashed !== own.hash))
     }
-    return defer(() => (isUnreported() ? raft.propose(encode({ _tag: 'ReportHash', index, server: raft.id, hash: hashed })) : EMPTY)).pipe(
+    return defer(() =>
+      isUnreported() ? raft.propose(encode({ _tag: 'ReportHash', index, server: raft.id, hash: hashed })).progress$ : EMPTY,
+    ).pipe(
       repeatWhile(isUnreported, retryMs, scheduler),
       filter(({ _tag }) => _tag === 'Applied'),
       take(1),

@@ -1,24 +1,23 @@
 import { either } from 'fp-ts'
-import { takeUntil } from 'rxjs'
 import { BrandedError } from '../../../src/brandedError.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
 import { isTemporary, overloadedSentence } from '../../../src/raft/error.js'
-import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
-import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import type { Aborted, WaitOptions } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/calls/callHandle.js'
 import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
 
 /**
- * How a command ended:
+ * The value of a dispatch. At any other ending the command has changed nothing, and the call fails.
  *
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
- *  - `Threw`: it is committed, and its reducer threw. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `NotLeader`, `Stopped`, `Aborted`: it has changed nothing, and no
- *    reducer's verdict counts;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may still be applied.
  */
-export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
+export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | Declined<E> | { readonly _tag: 'Indeterminate' }
+
+/** How a command has ended, with its refusals. */
+export type DispatchEnding<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
 
 /** `answer` is the value that the reducer gave to `answer(…)`, or undefined. */
 type Reduced<V> = {
@@ -61,6 +60,7 @@ export const withoutKeys = {
  */
 export type DispatchFailure<E = unknown> =
   | Declined<E>
+  /** It is committed, and its reducer threw. The state is as it was. */
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
   /**
@@ -81,7 +81,7 @@ export type DispatchFailure<E = unknown> =
   /** `message` says why, unless a server was stopped on purpose. */
   | (Stopped & { readonly message?: string })
 
-/** The error that `result()` rejects with; `reason` says which ending it was. */
+/** The error of a dispatch; `reason` says which ending it was. */
 export class DispatchError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.DispatchError'
@@ -130,31 +130,31 @@ const describeFailure = (reason: DispatchFailure): string => {
   }
 }
 
-type EndListener = (event: DispatchEvent) => void
+type EndListener = (event: DispatchEnding) => void
 
 const nobody: ReadonlyArray<EndListener> = []
 
-const dispatchKind: CallKind<DispatchFailure> = { Error: DispatchError }
+const dispatchKind: CallKind<DispatchFailure> = { name: 'dispatch', Error: DispatchError }
 
 /**
  * The result of `dispatch`. Await it, which is the same as awaiting its `result()`, or await its `outcome()`. The
  * result is the command's index in the log, or a `DispatchError` if the command was not reduced. Both methods take a
- * `signal`, as `dispatch` does. It is also an Observable that replays the outcome. Subscribing sends nothing, and
- * unsubscribing cancels nothing.
+ * `signal`, as `dispatch` does. It is also an Observable that replays a `DispatchEvent`, or fails as `outcome()` does.
+ * Subscribing sends nothing, and unsubscribing cancels nothing.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))
  * await dispatched // committed, and applied here
  */
-export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
-  private ending: DispatchEvent | undefined
+export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure<E>> {
+  private ending: DispatchEnding | undefined
   /** A promise waits without a subscription, which would take most of the memory of this call. */
   private listeners = nobody
 
   /** @internal `withdraw` ends the command as `Aborted`, or as `Indeterminate` if it is too late for that. */
   constructor(private readonly withdraw: () => void = () => undefined) {
     super((subscriber) => {
-      const listener = (event: DispatchEvent<V, E>): void => {
+      const listener = (event: DispatchEnding<V, E>): void => {
         subscriber.next(event)
         subscriber.complete()
       }
@@ -168,48 +168,48 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
    * `DispatchError` at any other ending.
    */
   outcome(options?: WaitOptions): Promise<DispatchOutcome<V, E>> {
-    return this.settled(options, (event: DispatchEvent) =>
+    return this.settled(options, (event: DispatchEnding) =>
       event._tag === 'Reduced' || event._tag === 'Declined' ? either.right(event as DispatchOutcome<V, E>) : either.left(event),
     )
   }
 
   /** @internal */
-  protected get kind(): CallKind<DispatchFailure> {
+  get kind(): CallKind<DispatchFailure> {
     return dispatchKind
   }
 
   /** @internal */
-  endOf(event: DispatchEvent): either.Either<DispatchFailure, number> | null {
-    return event._tag === 'Reduced' ? either.right(event.index) : either.left(event)
+  endOf(event: DispatchEnding): either.Either<DispatchFailure<E>, number> | null {
+    return event._tag === 'Reduced' ? either.right(event.index) : either.left(event as DispatchFailure<E>)
   }
 
   /** @internal */
-  indeterminate(): DispatchFailure {
+  indeterminate(): DispatchFailure<E> {
     return { _tag: 'Indeterminate' }
   }
 
   /** @internal A signal withdraws the command. */
   override abortWith(signal: WaitOptions['signal']): void {
     if (signal === undefined) return
-    whenAborted(signal)
-      .pipe(takeUntil(this))
-      .subscribe((cause) => {
-        this.abortion = { cause }
-        this.withdraw()
-      })
+    this.untilEnd(signal, (cause) => {
+      this.abortion = { cause }
+      this.withdraw()
+    })
   }
 
   /** @internal */
-  end(event: DispatchEvent): this {
+  end(event: DispatchEnding): this {
+    if (this.ending !== undefined) return this
     const { listeners } = this
-    this.ending ??= event
+    this.ending = event
     this.listeners = nobody
     for (const listener of listeners) listener(event)
+    if (event._tag !== 'Reduced') this.report(event)
     return this
   }
 
   /** @internal */
-  protected override listen(onEnd: (event: DispatchEvent<V, E>) => void): void {
+  override listen(onEnd: (event: DispatchEnding<V, E>) => void): void {
     const listener = onEnd as EndListener
     if (this.ending === undefined) this.listeners = [...this.listeners, listener]
     else listener(this.ending)

@@ -71,7 +71,7 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
     const bytes = encodeEntry(withTime(duty.entry, wallNowOf(scheduler)))
     if (bytes.length > maxCommandBytes) return timer(0, 60_000, scheduler).pipe(map(() => onTrouble(initialTooLarge(bytes.length))))
     warning$.next(warningAboutPaths(options.rootReducer.initial, store$.value, duty.entry))
-    return raft.propose(bytes)
+    return raft.propose(bytes).progress$
   }
   const duties$ = combineLatest([cluster$, dutyTriggers(store$)]).pipe(
     switchMap(([cluster]) => {

@@ -24,7 +24,7 @@ import type { AppliedOptions } from '../../raft/sinks/applied.js'
 import { shrinking } from '../../service/shrinking.js'
 import type { ServerStates } from '../../raft/server/life/milestones.js'
 import type { Raft } from '../../raft/server/contract/raftServer.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import { partOf } from '../../raft/sinks/snapshotPolicy.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
@@ -37,7 +37,7 @@ import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 
-export type ReadIndex = () => Observable<ReadEvent<LogIndex>>
+export type ReadIndex = () => Observable<ReadEnding<LogIndex>>
 
 /** How a replica becomes a snapshot, and a snapshot a replica. */
 interface SnapshotCodec {
@@ -134,7 +134,7 @@ export const createStoreMachine = (
     )
   }
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
-    raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
+    raft.readIndex().progress$.pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
   const countAsReplay: StoreMachine['countAsReplay'] = (reducerMs) => (appliedMs += replayPerReducerMs * reducerMs)
   const result$ = new Hot<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>

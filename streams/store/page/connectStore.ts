@@ -1,5 +1,20 @@
-import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, firstValueFrom, map, merge, type Observable, of, takeUntil } from 'rxjs'
+import {
+  AsyncSubject,
+  BehaviorSubject,
+  concatMap,
+  EMPTY,
+  firstValueFrom,
+  from,
+  ignoreElements,
+  map,
+  merge,
+  type Observable,
+  of,
+  takeUntil,
+} from 'rxjs'
 import { onlySignal, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
+import { awaitableClose, type Close } from '../../base/calls/awaitableClose.js'
+import { consoleOrigin } from '../../base/calls/unreceived.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -70,9 +85,9 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
    * Closes the connection. Sent commands without an answer end as `Indeterminate`. So do the commands that `offline`
-   * has saved, because a later page sends them.
+   * has saved, because a later page sends them. Await it to know that `offline` has written all.
    */
-  close(): void
+  close(): Close
 }
 
 /**
@@ -95,6 +110,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const page$ = new BehaviorSubject<PageState>(loadingState(rootReducer.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
   const page = { page$, rootReducer, scheduler, builtFor }
+  const origin = consoleOrigin(scheduler)
   const isStoring = offline !== undefined
   const queries = remote?.attach({ ...page, stopped$, isStoring })
   const onOtherUser = (user: string | null, message?: string): void => {
@@ -106,6 +122,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     stopped$.complete()
     const closing = journal?.close()
     outbox.stop(closed.reason)
+    origin.unreceived.flush()
     await closing
   }
   const persistBatch = (batch: Batch<PendingCommand>): Observable<unknown> => journal?.store(batch) ?? of(null)
@@ -150,9 +167,9 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     dispatch: (command: Command, how?: WaitOptions) => {
       connection.onCommand()
       const valid = validateAtPage(rootReducer, command, maxCommandBytes())
-      return outbox.add(valid, signalAtPage(how), undefined, builtFor) as Dispatched<never, never>
+      return outbox.add(valid, signalAtPage(how), undefined, builtFor).madeAt(origin) as Dispatched<never, never>
     },
-    close: () => void close(),
+    close: () => awaitableClose(from(close()).pipe(ignoreElements()), scheduler),
     ...disposing(close),
   }
 }

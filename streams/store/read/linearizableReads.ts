@@ -2,7 +2,7 @@ import { defer, filter, firstValueFrom, map, merge, mergeMap, Observable, type S
 import { aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import { ReadError, type ReadEvent } from '../../raft/sinks/reading.js'
+import { ReadError, type ReadEnding } from '../../raft/sinks/reading.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 import { retryMs } from '../dispatch/executor.js'
 
@@ -20,7 +20,7 @@ export interface LinearizableReads<S> {
 }
 
 /** How a wait for all that is committed has ended. A page does not learn the index. */
-type Waited = Exclude<ReadEvent<unknown>, { readonly _tag: 'Read' }> | { readonly _tag: 'Read' }
+type Waited = Exclude<ReadEnding<unknown>, { readonly _tag: 'Read' }> | { readonly _tag: 'Read' }
 
 interface ReadOptions<S> {
   readonly readIndex: () => Observable<Waited>
@@ -72,7 +72,7 @@ export const awaitReadIndex = ({
   readIndex,
   scheduler,
 }: {
-  readonly readIndex: () => Observable<ReadEvent<unknown>>
+  readonly readIndex: () => Observable<ReadEnding<unknown>>
   readonly scheduler: SchedulerLike
 }): Observable<number> =>
   defer(readIndex).pipe(

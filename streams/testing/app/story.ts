@@ -1,6 +1,6 @@
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { stateToJson } from '../../../src/store/values/json.js'
-import type { DispatchEvent } from '../../store/dispatch/dispatch.js'
+import type { DispatchEnding } from '../../store/dispatch/dispatch.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'
 
@@ -62,7 +62,7 @@ export const messageOf = (error: unknown): string => String((error as Partial<Er
 export const commandText = ({ type, payload }: StoreCommand, user: string | null = null): string =>
   `${type}${payload === undefined ? '' : ` ${stateToJson(payload)}`}${user === null ? '' : ` of ${user}`}`
 
-export const endText = (end: DispatchEvent): string => {
+export const endText = (end: DispatchEnding): string => {
   if ('reason' in end) return `${end._tag} (${stateText(end.reason ?? null)})`
   return 'message' in end ? `${end._tag} (${end.message})` : end._tag
 }

@@ -1,6 +1,6 @@
 import type { Aborted } from '../../base/abort.js'
 import type { AppliedEarlier, Declined, Threw } from '../../raft/server/scanRaft.js'
-import type { ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { Proposal, ProposalProgress } from '../../raft/sinks/proposal.js'
 import { changeIn } from '../words.js'
 import type { Player } from './player.js'
 import type { Request } from './setup.js'
@@ -21,31 +21,30 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
   switch (what.split(' ')[0]) {
     case 'propose': {
       const command = program.commandOf(sign)
-      running
-        .propose(command, program.optionsOf?.(command))
-        .subscribe((event: ProposalEvent | Aborted | Threw | Declined<unknown> | AppliedEarlier) => {
-          if (event._tag === 'Applied') program.answered(event.result)
-          else if (event._tag === 'AppliedEarlier') answer('=')
-          else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
-          else if (event._tag === 'Declined') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.reason } })
-          else if (!inFlight.includes(event._tag)) refused(event._tag)
-        })
+      const proposal = running.propose(command, program.optionsOf?.(command)) as Proposal
+      proposal.progress$.subscribe((event: ProposalProgress | Aborted | Threw | Declined<unknown> | AppliedEarlier) => {
+        if (event._tag === 'Applied') program.answered(event.result)
+        else if (event._tag === 'AppliedEarlier') answer('=')
+        else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
+        else if (event._tag === 'Declined') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.reason } })
+        else if (!inFlight.includes(event._tag)) refused(event._tag)
+      })
       return
     }
     case 'read':
     case 'lease':
       running
         .read$(program.reader(), { consistency: what === 'read' ? 'linearizable' : 'lease' })
-        .subscribe((event) => (event._tag === 'Read' ? program.answered(event.value) : refused(event._tag)))
+        .progress$.subscribe((event) => (event._tag === 'Read' ? program.answered(event.value) : refused(event._tag)))
       return
     case 'transfer':
-      running.transferLeadership(what.split(' ')[1]).subscribe((event) => {
+      running.transferLeadership(what.split(' ')[1]).progress$.subscribe((event) => {
         if (event._tag === 'Transferred') answer(sign)
         else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
       return
     default:
-      running.changeMembership(changeIn(what.split(' '))).subscribe((event) => {
+      running.changeMembership(changeIn(what.split(' '))).progress$.subscribe((event) => {
         if (event._tag === 'Committed') answer(sign)
         else if (!inFlight.includes(event._tag)) refused(event._tag)
       })

@@ -1,6 +1,6 @@
 import type { Observable, Subscription } from 'rxjs'
-import type { ProposalEvent } from '../../raft/sinks/proposal.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ProposalProgress } from '../../raft/sinks/proposal.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import { seeded } from '../random.js'
 import type { SimulationContext } from './context.js'
 import { oneOf, whole } from './random.js'
@@ -20,7 +20,7 @@ const readShare = 0.75
 const lookEveryMs = 50
 
 /** Each of these promises that nothing was appended. The end of the run compares the log with this promise. */
-const refusals: ReadonlySet<ProposalEvent['_tag']> = new Set(['NotLeader', 'Overloaded', 'Transferring', 'Stopped'])
+const refusals: ReadonlySet<ProposalProgress['_tag']> = new Set(['NotLeader', 'Overloaded', 'Transferring', 'Stopped'])
 
 /** The parts that the clients of one simulation share. */
 export interface ClientGroup {
@@ -107,19 +107,19 @@ export class Client {
     if (operation.isRead && read !== undefined) {
       raft
         .read$(() => read(operation.command), { consistency: operation.serial % 2 === 0 ? 'linearizable' : 'lease' })
-        .subscribe((event) => this.context.observer.attempt(() => this.heardOfRead(operation, attempt, event)))
+        .progress$.subscribe((event) => this.context.observer.attempt(() => this.heardOfRead(operation, attempt, event)))
       return
     }
     offers.offered(operation.command)
-    const proposal$: Observable<ProposalEvent> =
-      propose?.(operation.command, { client: this.id, serial: operation.serial }) ?? raft.propose(operation.command)
+    const proposal$: Observable<ProposalProgress> =
+      propose?.(operation.command, { client: this.id, serial: operation.serial }) ?? raft.propose(operation.command).progress$
     proposal$.subscribe({
       next: (event) => this.context.observer.attempt(() => this.heard(operation, attempt, event)),
       complete: () => offers.ended(),
     })
   }
 
-  private heard(operation: InFlight, attempt: number, event: ProposalEvent): void {
+  private heard(operation: InFlight, attempt: number, event: ProposalProgress): void {
     if (refusals.has(event._tag)) this.group.offers.refused(operation.command)
     if (this.operation !== operation) return
     if (event._tag === 'Applied') {
@@ -148,7 +148,7 @@ export class Client {
     }
   }
 
-  private heardOfRead(operation: InFlight, attempt: number, event: ReadEvent<unknown>): void {
+  private heardOfRead(operation: InFlight, attempt: number, event: ReadEnding<unknown>): void {
     if (this.operation !== operation) return
     if (event._tag === 'Read') {
       if (this.group.losesAnswer()) return
@@ -162,7 +162,7 @@ export class Client {
     this.askAnother(operation)
   }
 
-  private answered(operation: InFlight, answer: Extract<ProposalEvent, { readonly _tag: 'Applied' }>): void {
+  private answered(operation: InFlight, answer: Extract<ProposalProgress, { readonly _tag: 'Applied' }>): void {
     this.timeout?.unsubscribe()
     this.operation = null
     this.context.observer.acknowledged({ client: this.id, ...operation }, answer)

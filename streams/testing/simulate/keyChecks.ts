@@ -1,7 +1,7 @@
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Outcome } from '../../raft/scan/outcome.js'
 import type { Judged } from '../../raft/scan/runningScan.js'
-import type { ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { ProposalProgress } from '../../raft/sinks/proposal.js'
 import type { Applied } from '../../raft/stateMachine/stateMachine.js'
 import type { Host, Operation } from './process.js'
 
@@ -33,14 +33,14 @@ export class KeyChecks {
   }
 
   /** Each outcome counts as a further answer for the entry of its first command, so the other checks compare it. */
-  eventForClient(event: ProposalEvent<Outcome>, operation: Operation, { observer, options }: Host): ProposalEvent {
+  eventForClient(event: ProposalProgress<Outcome>, operation: Operation, { observer, options }: Host): ProposalProgress {
     if (event._tag !== 'Applied') return event
     const { result: outcome } = event
     if (outcome._tag === 'KeyRefused') {
       if (outcome.why !== 'TooManyKeys') observer.fail(name, `the key ${keyOf(operation)} is refused as ${outcome.why}`)
       return { _tag: 'Overloaded', limit: 'maxProposals' }
     }
-    const told = (answer: Applied): ProposalEvent => {
+    const told = (answer: Applied): ProposalProgress => {
       observer.answered(nodeId(options.id), answer)
       return { _tag: 'Applied', ...answer }
     }

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadEnding } from '../../raft/sinks/reading.js'
 import type { Applied } from '../../raft/stateMachine/stateMachine.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import type { StopReason } from '../../raft/server/createRaft.js'
@@ -34,7 +34,7 @@ export interface Asked {
   readonly call: number
 }
 
-type Answered = Extract<ReadEvent<unknown>, { readonly _tag: 'Read' }>
+type Answered = Extract<ReadEnding<unknown>, { readonly _tag: 'Read' }>
 
 /** Gets everything that happens in a simulation. It counts, hashes, describes and checks it. */
 export class Observer {

@@ -1,4 +1,4 @@
-import type { MembershipStage } from '../../raft/sinks/membershipProgress.js'
+import type { MembershipProgress } from '../../raft/sinks/membershipProgress.js'
 import { type OperatorChange, isAsAsked, type Newcomer } from './change.js'
 import { hasLostDisk, latestMembers, leavesMajority, outsiders } from './members.js'
 import type { SimulatedCluster } from './simulatedCluster.js'
@@ -24,9 +24,9 @@ export const requestChange = (cluster: SimulatedCluster, change: OperatorChange)
     const raft = cluster.leader()?.raft ?? null
     if (raft === null || !leavesMajority(cluster, change)) return askLater()
     cluster.changes.add(change)
-    raft.changeMembership(change).subscribe({ next: heard, complete: () => cluster.changes.delete(change) })
+    raft.changeMembership(change).progress$.subscribe({ next: heard, complete: () => cluster.changes.delete(change) })
   }
-  const heard = (stage: MembershipStage): void => {
+  const heard = (stage: MembershipProgress): void => {
     switch (stage._tag) {
       case 'Committed':
         // Progress is reported within the step, and the observer sees a step when it is over.
@@ -60,7 +60,7 @@ export const requestChange = (cluster: SimulatedCluster, change: OperatorChange)
 const expectTrue = (
   { observer }: SimulatedCluster,
   change: OperatorChange,
-  { index, configuration }: Extract<MembershipStage, { readonly _tag: 'Committed' }>,
+  { index, configuration }: Extract<MembershipProgress, { readonly _tag: 'Committed' }>,
 ): void => {
   if (index <= observer.checks.record.committed.last && isAsAsked(change, configuration)) return
   observer.fail('a change of members that an operator is told of is committed (§6)', JSON.stringify({ index, configuration }))

@@ -110,12 +110,15 @@ export class OtherGroup implements Startable, SimulatedGroup {
     this.servers
       .get(leader!.id)!
       .changeMembership(change)
-      .subscribe({ complete: () => this.changes.delete(change) })
+      .progress$.subscribe({ complete: () => this.changes.delete(change) })
   }
 
   private propose(): void {
     const servers = [...this.servers.values()]
-    if (servers.length > 0) oneOf(this.random, servers).propose(Uint8Array.of(this.group, this.proposed++ & 255))
+    if (servers.length > 0)
+      oneOf(this.random, servers)
+        .propose(Uint8Array.of(this.group, this.proposed++ & 255))
+        .receive()
     this.context.scheduler.schedule(() => this.propose(), proposeEveryMs)
   }
 }

@@ -1,7 +1,7 @@
 import type { Observable, SchedulerLike } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options/options.js'
-import type { ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { ProposalProgress } from '../../raft/sinks/proposal.js'
 import type { Applier } from './applier.js'
 import type { Gate } from './gate.js'
 import type { Observer } from './observer.js'
@@ -17,7 +17,7 @@ export interface Process {
   readonly raft: Raft<unknown>
   start(): void
   /** Replaces the method of `raft`. */
-  readonly propose?: (command: unknown, operation: Operation) => Observable<ProposalEvent>
+  readonly propose?: (command: unknown, operation: Operation) => Observable<ProposalProgress>
   /** Answers a command that changes nothing from the present state. Without it, commands are only applied. */
   readonly read?: (command: unknown) => unknown
 }

@@ -7,7 +7,7 @@ import type { Outcome } from '../../raft/scan/outcome.js'
 import type { Judged } from '../../raft/scan/runningScan.js'
 import { createScanServer } from '../../raft/scan/scanServer.js'
 import type { Raft } from '../../raft/server/contract/raftServer.js'
-import type { ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { Proposal, ProposalProgress } from '../../raft/sinks/proposal.js'
 import { isScanMachine, type ScanMachine } from '../../raft/stateMachine/scanDefinition.js'
 import { type Codec, json } from '../../raft/wire/codec.js'
 import { KeyChecks, keyOf, plainResult } from './keyChecks.js'
@@ -81,10 +81,10 @@ const serveScan = ({ stateMachine, codec, idempotencyKeys, keyChecks, bookmark }
     options.scheduler.schedule(() => deadline.abort(), callMs)
     return { idempotencyKey: keyOf(operation), signal: deadline.signal }
   }
-  const propose = (command: unknown, operation: Operation): Observable<ProposalEvent> =>
-    raft
-      .propose(command, idempotencyKeys ? optionsOf(operation) : undefined)
-      .pipe(map((event) => keyChecks.eventForClient(event as ProposalEvent<Outcome>, operation, host)))
+  const propose = (command: unknown, operation: Operation): Observable<ProposalProgress> =>
+    (raft.propose(command, idempotencyKeys ? optionsOf(operation) : undefined) as Proposal).progress$.pipe(
+      map((event) => keyChecks.eventForClient(event as ProposalProgress<Outcome>, operation, host)),
+    )
   const start = (): void => {
     raft.start()
     outcomeChecks.read(server)

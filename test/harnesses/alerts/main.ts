@@ -96,7 +96,11 @@ if (names[0] === 'replica') {
   const stateMachine = scanMachine((_: string, note: string) => decodeURI(note), '')
   const server = await openRaft({ id, peers, data, electionTimeoutMs, stateMachine })
   createServer((request, response) => {
-    const propose = (note: string): unknown => server.propose(note).subscribe({ complete: () => response.end() })
+    const propose = (note: string): unknown =>
+      server
+        .propose(note)
+        .catch(String)
+        .finally(() => response.end())
     server.handleOperators(request, response, () => void textIn(request).then(propose))
   }).listen(Number(port), '127.0.0.1')
 } else {

@@ -55,7 +55,7 @@ export const inCluster: Place = function* (program, expected) {
     for (const [at, command] of commands.entries()) {
       const isConverted = at === 1
       let outcome = { _tag: 'Pending' }
-      follower.dispatch(command, { version: isConverted ? 1 : 2 }).subscribe((next) => (outcome = next))
+      follower.dispatch(command, { version: isConverted ? 1 : 2 }).progress$.subscribe((next) => (outcome = next))
       if (!isConverted) yield [`command ${at} in an optimistic run`, last(follower.optimistic$)!.app, expected[at]!.state]
       cluster.run(200)
       for (const id of ids) yield [`command ${at} at ${id}`, endOf(outcome, cluster.store(id).getState().app), expected[at]]

@@ -23,7 +23,7 @@ const begun = (
   const propose = (command: Uint8Array) => {
     times.push(scheduler.now())
     store = apply(store, store.appliedIndex + 1, command).store
-    return EMPTY
+    return { progress$: EMPTY }
   }
   scheduler.run(({ hot }) => {
     const role$ = hot<'Leader' | 'Follower'>('f-l', { f: 'Follower', l: 'Leader' })

@@ -6,6 +6,7 @@ import { createKvServer, type KvServer, type KvServerOptions } from '../../../st
 import { memoryTransport } from '../../../streams/kv/memoryTransport.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
+import { progressOf } from '../../progress.js'
 
 export const ids = ['n1', 'n2', 'n3'] as const
 
@@ -80,14 +81,14 @@ export type VirtualCluster = ReturnType<typeof virtualCluster>
 /** The present value of a stream that replays; undefined if there is none. */
 export const last = <T>(stream$: Observable<T>): T | undefined => {
   let value: T | undefined
-  stream$.subscribe((next) => (value = next)).unsubscribe()
+  progressOf(stream$).subscribe((next) => (value = next)).unsubscribe()
   return value
 }
 
 /** Everything that a stream emits from now on, and how it ended. */
 export const record = <T>(stream$: Observable<T>) => {
   const recorded = { values: [] as T[], error: undefined as unknown, completed: false, stop: () => subscription.unsubscribe() }
-  const subscription = stream$.subscribe({
+  const subscription = progressOf(stream$).subscribe({
     next: (value) => recorded.values.push(value),
     error: (error: unknown) => (recorded.error = error),
     complete: () => (recorded.completed = true),

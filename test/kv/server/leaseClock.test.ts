@@ -30,7 +30,7 @@ const clockOn = (scheduler: SchedulerLike, log: { isSlow: boolean } = { isSlow: 
     if (either.isLeft(decoded)) throw new TypeError(decoded.left.reason)
     const { command } = decoded.right
     proposed.push(`${scheduler.now()} ${command._tag}`)
-    return log.isSlow ? NEVER : of({ _tag: 'Applied', result: execute(command) })
+    return { progress$: log.isSlow ? NEVER : of({ _tag: 'Applied', result: execute(command) }) }
   }
   const options = { scheduler, store$, role$, store: () => store$.value, propose, graceMs } as unknown as LeaseClockOptions
   const clock = leaseClock(options)

@@ -9,7 +9,7 @@ import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { emptyStore, type KvStore } from '../../../src/kv/store.js'
 import { reads } from '../../../streams/kv/server/reads.js'
 import type { KvReply } from '../../../streams/kv/reply.js'
-import type { ReadEvent } from '../../../streams/raft/sinks/reading.js'
+import type { ReadEnding } from '../../../streams/raft/sinks/reading.js'
 
 /** A scheduler whose turns the test controls. Work that is scheduled in a turn waits for the next. */
 const turns = () => {
@@ -124,7 +124,7 @@ it('a read is not executed if there is no space for its answer', () => {
   expect(answers).toEqual([{ _tag: 'Overloaded', limit: 'maxBatchReplyBytes' }])
 })
 
-it.each<readonly [ReadEvent<number>, KvReply]>([
+it.each<readonly [ReadEnding<number>, KvReply]>([
   [{ _tag: 'Stopped' }, { _tag: 'NotLeader', leader: null }],
   [
     { _tag: 'NotLeader', leader: nodeId('n2') },

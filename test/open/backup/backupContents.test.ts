@@ -14,7 +14,7 @@ const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOn
 /** A server whose read is answered before its state says that the entries are applied. */
 const behindItsRead = () => {
   const state$ = new BehaviorSubject({ log, lastApplied: 1 })
-  const raft = { state$, readIndex: () => of({ _tag: 'Read', index: 2, value: 2 }) }
+  const raft = { state$, readIndex: () => ({ progress$: of({ _tag: 'Read', index: 2, value: 2 }) }) }
   return { state$, contents: raftContents(raft as unknown as Parameters<typeof raftContents>[0])({}) }
 }
 

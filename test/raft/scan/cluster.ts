@@ -1,3 +1,5 @@
+import type { Declined, Threw } from '../../../streams/raft/server/scanRaft.js'
+import type { ProposalProgress } from '../../../streams/raft/sinks/proposal.js'
 import { map, mergeMap, of, timer } from 'rxjs'
 import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
@@ -16,6 +18,9 @@ import { persist } from '../servers.js'
 import { now } from '../server/cluster.js'
 
 export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
+/** The last event of a proposal, also if that is its error. */
+export type ScanEnding = ProposalProgress | Declined<unknown> | Threw
+
 export const ids = ['n1', 'n2', 'n3']
 
 export type Create = (options: { readonly network: Network; readonly logWarning: (message: string) => void }) => Server
@@ -103,14 +108,14 @@ export const scanCluster = ({
     deploy: (options: object | ((i: number) => object), create?: Create) => {
       for (const i of ids.keys()) start(i, typeof options === 'function' ? (options(i) as object) : options, create)
       run(3_000)
-      leader()?.transferLeadership('n1')
+      leader()?.transferLeadership('n1').receive()
       run(200)
     },
     /** The last events of commands that are proposed in one turn. */
     send: (i: number, commands: ReadonlyArray<unknown>, ms = 200) => {
       const proposals = commands.map((command) => servers[i]!.propose(command))
       run(ms)
-      return proposals.map(now)
+      return proposals.map((proposal) => now<ScanEnding>(proposal))
     },
     values: () => servers.map(({ value$ }) => now(value$)),
   }

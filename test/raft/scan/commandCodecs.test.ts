@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { json, scanMachine, type ScanServer, utf8 } from 'rxraft'
 import { z } from 'zod'
 import { now } from '../server/cluster.js'
-import { scanCluster } from './cluster.js'
+import { scanCluster, type ScanEnding } from './cluster.js'
 
 const stateMachine = scanMachine((count: number) => count + 1, 0)
 const order = { type: 'order', pieces: 2, gift: true }
@@ -14,7 +14,7 @@ const endsWith = (older: unknown, newer: unknown, commands: ReadonlyArray<unknow
   deploy((i) => ({ stateMachine, codec: i === 0 ? older : newer }))
   const proposals = commands.map((command) => servers[1]!.propose(command, how))
   run(300)
-  return proposals.map(now).map((end) => (end?._tag === 'Threw' ? String(end.error) : end?._tag))
+  return proposals.map(now<ScanEnding>).map((end) => (end?._tag === 'Threw' ? String(end.error) : end?._tag))
 }
 
 const fields = { type: z.string(), pieces: z.number() }

@@ -7,7 +7,7 @@ import { findAddedFields } from '../../../src/scan/addedFields.js'
 import { asResent } from '../../../src/scan/batch.js'
 import { marksAmong, withAdded, withMarks } from '../../../src/scan/marks.js'
 import { now } from '../server/cluster.js'
-import { scanCluster } from './cluster.js'
+import { scanCluster, type ScanEnding } from './cluster.js'
 import { type Fields, libraries } from './libraries.js'
 
 const echo = scanMachine((_: null, command: unknown) => answer(command), null)
@@ -18,7 +18,9 @@ const reducedBy = (leader: unknown, follower: unknown, commands: ReadonlyArray<u
   deploy((i) => ({ stateMachine: echo, codec: json((i === 0 ? leader : follower) as never) }))
   const proposals = commands.map((command) => servers[1]!.propose(command, how))
   run(300)
-  return proposals.map(now).map((end) => (end?._tag === 'Applied' ? end.result : end?._tag === 'Threw' ? String(end.error) : end))
+  return proposals
+    .map(now<ScanEnding>)
+    .map((end) => (end?._tag === 'Applied' ? end.result : end?._tag === 'Threw' ? String(end.error) : end))
 }
 
 const older: Fields = { item: 'required' }

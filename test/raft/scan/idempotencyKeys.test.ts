@@ -11,10 +11,11 @@ import { raftFamilies } from '../../../streams/raft/server/metrics/metricFamilie
 import { now } from '../server/cluster.js'
 import { type Create, ids, scanCluster, thisRelease } from './cluster.js'
 import { isForBackup } from '../../../streams/raft/server/changes/changes.js'
+import { progressOf } from '../../progress.js'
 
 const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
   const values: S[] = []
-  stream$.subscribe((value) => values.push(print(value)))
+  progressOf(stream$).subscribe((value) => values.push(print(value)))
   return values
 }
 

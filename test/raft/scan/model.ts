@@ -5,6 +5,7 @@ import { decline } from '../../../streams/store.js'
 import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
 import { type Create, ids, type Library, scanCluster } from './cluster.js'
+import { progressOf } from '../../progress.js'
 
 /*
  * Deploys random releases of a ledger under faults. The state lists each applied command with the amount that its
@@ -109,7 +110,7 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
     const id = endings.size + 1
     const blockMs = !isPlain && below(60) === 0 ? 100 + below(1_500) : 0
     endings.set(id, null)
-    server.propose({ id, blockMs, textLength: below(25) === 0 ? below(9_000) : 0 }).subscribe((event) => {
+    progressOf(server.propose({ id, blockMs, textLength: below(25) === 0 ? below(9_000) : 0 })).subscribe((event) => {
       if (event._tag !== 'Appended' && event._tag !== 'Committed') endings.set(id, event)
     })
     return id

@@ -1,7 +1,7 @@
 import { answer, json, scanMachine } from '../../../streams/index.js'
 import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
-import { asReplica, ids, scanCluster } from './cluster.js'
+import { asReplica, ids, scanCluster, type ScanEnding } from './cluster.js'
 import { type Field, type Fields, libraries } from './libraries.js'
 
 /*
@@ -62,7 +62,7 @@ export const runSchemaDeployments = (seed: number): ReadonlyArray<Violation> => 
   const propose = (i: number, name: string) => {
     const proposal = servers[i]!.propose({ name })
     run(oneOf([1, 20, 500]))
-    const end = now(proposal)
+    const end = now<ScanEnding>(proposal)
     if (end?._tag === 'Threw') say('refused', String(end.error))
     if (end?._tag === 'Applied') acknowledged.push(name)
   }

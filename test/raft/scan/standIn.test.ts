@@ -7,6 +7,7 @@ import { after } from '../../../src/raft/ids.js'
 import { Message } from '../../../src/raft/messages.js'
 import { now, seen } from '../server/cluster.js'
 import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
+import { progressOf } from '../../progress.js'
 
 const sum = { stateMachine: scanMachine((total: number, n: number) => total + n, 0), snapshots: { everyEntries: 3 } }
 /** Its snapshots would give a scan the sum -1. */
@@ -84,7 +85,7 @@ describe.each<[string, Create]>([
     run(1_000)
     if (restarts) start(2, tieBreaker, create)
     run(1_000)
-    const endings = seen(servers[2]!.role$.pipe(mergeMap((role) => (role === 'Leader' ? servers[2]!.propose(100) : []))))
+    const endings = seen(servers[2]!.role$.pipe(mergeMap((role) => (role === 'Leader' ? progressOf(servers[2]!.propose(100)) : []))))
     servers[0]!.transferLeadership('n3')
     run(1_000)
     expect(endings).toMatchObject([{ _tag: 'Transferring' }])

@@ -6,9 +6,10 @@ import { createWiredRaft, type Raft } from '../../../streams/raft/server/createR
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
 import type { RaftOptions } from '../../../streams/raft/server/options/options.js'
 import type { Wiring } from '../../../streams/raft/server/contract/wiring.js'
-import type { ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
+import type { ProposalProgress } from '../../../streams/raft/sinks/proposal.js'
 import { memoryStorage, type MemoryStorage, type MemoryStorageOptions } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
+import { progressOf } from '../../progress.js'
 
 export type Options = RaftOptions<string, string>
 export type Server = Raft<string, string>
@@ -105,7 +106,7 @@ export const alone = (options: Omit<ClusterOptions, 'ids'> = {}) => {
 /** The present value of a stream that replays. */
 export const now = <T>(stream$: Observable<T>): T | undefined => {
   let value: T | undefined
-  stream$
+  progressOf(stream$)
     .subscribe((next) => {
       value = next
     })
@@ -124,11 +125,11 @@ export const leading = (servers: ReadonlyArray<Server>): Server => {
 /** Everything that a stream emits from now on, then `|` if it completes or `#` if it fails. */
 export const seen = <T, S = T>(stream$: Observable<T>, print: (value: T) => S = (value) => value as unknown as S): (S | '|' | '#')[] => {
   const values: (S | '|' | '#')[] = []
-  stream$.subscribe({ next: (value) => values.push(print(value)), error: () => values.push('#'), complete: () => values.push('|') })
+  progressOf(stream$).subscribe({ next: (value) => values.push(print(value)), error: () => values.push('#'), complete: () => values.push('|') })
   return values
 }
 
-export const story = (proposal$: Observable<ProposalEvent<string>>): string[] =>
+export const story = (proposal$: Observable<ProposalProgress<string>>): string[] =>
   seen(proposal$, (event) => {
     switch (event._tag) {
       case 'Applied':

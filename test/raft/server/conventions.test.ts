@@ -1,7 +1,16 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
 import { z } from 'zod'
-import { createHost, createRaft, json, memoryNetwork, memoryStorage, type Raft, VirtualScheduler } from '../../../streams/index.js'
+import {
+  createHost,
+  createRaft,
+  json,
+  memoryNetwork,
+  memoryStorage,
+  type Raft,
+  type ReadError,
+  VirtualScheduler,
+} from '../../../streams/index.js'
 import { createClient, createKvServer } from '../../../streams/kv.js'
 import { createStore, fromSlice } from '../../../streams/store.js'
 
@@ -111,13 +120,13 @@ describe('a signal', () => {
     expect([...events].filter((tag) => /Proposed|Requested/.test(tag))).toEqual([])
   })
 
-  it('ends the stream with a value, calls no read afterwards, and changes nothing after the end', async () => {
+  it('ends the stream, calls no read afterwards, and changes nothing after the end', async () => {
     const { leader, run, applied } = cluster()
     const [early, late] = [new AbortController(), new AbortController()]
     const tags: string[] = []
     const read = jest.fn()
     leader.propose(1, early).subscribe(({ _tag }) => tags.push(_tag))
-    leader.read$(read, early).subscribe(({ _tag }) => tags.push(_tag))
+    leader.read$(read, early).subscribe({ error: ({ reason }: ReadError) => tags.push(reason._tag) })
     const done = leader.propose(2, late)
     early.abort()
     run()

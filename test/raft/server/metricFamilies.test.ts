@@ -38,6 +38,7 @@ const metrics = {
   rejected: 32,
   proposals: { pending: 33, applied: 34, refused: 35, indeterminate: 36 },
   reads: { pending: 37, answered: 38, refused: 39 },
+  unreceivedFailures: 71,
   copies: [],
 } as unknown as Metrics
 
@@ -97,6 +98,7 @@ describe('the metrics as Prometheus has them', () => {
       'gauge reads_pending 37',
       'counter reads_total outcome answered 38',
       'counter reads_total outcome refused 39',
+      'counter unreceived_failures_total 71',
     ])
   })
 

@@ -1,6 +1,7 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
 import { scanMachine, type ScanServer } from '../../../streams/index.js'
 import { cluster, now, seen } from './cluster.js'
+import { progressOf } from '../../progress.js'
 
 type Sum = ScanServer<number, number>
 type Tagged = Readonly<Record<'_tag', string>>
@@ -25,7 +26,7 @@ export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forw
   const keepCalling = (callers: ReadonlyArray<Sum>, call = (server: Sum): Observable<Tagged> => server.propose(1)): (() => string[]) => {
     const end$ = interval(1, scheduler).pipe(
       take(500),
-      mergeMap((n) => call(callers[n % callers.length]!).pipe(last())),
+      mergeMap((n) => progressOf(call(callers[n % callers.length]!)).pipe(last())),
     )
     const ends = seen(end$, tagOf)
     run(50)

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import { config, delay, filter, map, mergeMap, tap } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import { ReadError, type ReadEvent } from '../../../streams/raft/sinks/reading.js'
+import { ReadError, type ReadEnding } from '../../../streams/raft/sinks/reading.js'
 import { alone, cluster, type Given, now, type Options, seen } from './cluster.js'
 
-const reported = <A>(event: ReadEvent<A>): string => {
+const reported = <A>(event: ReadEnding<A>): string => {
   switch (event._tag) {
     case 'Read':
       return `Read ${event.index}`

@@ -25,6 +25,7 @@ import { counter } from '../../store/cluster.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
 import { now, seen } from './cluster.js'
 import { tagOf } from './plannedChanges.js'
+import { progressOf } from '../../progress.js'
 
 type Call = Observable<Readonly<Record<'_tag', string>>>
 
@@ -42,15 +43,26 @@ const kinds = {
   'plain server': (parts: Parts): Counting => {
     const raft = createRaft({ ...parts, codec: json<number>() })
     const applied = seen(raft.apply$)
-    return { ...raft, raft, add: () => raft.propose(1), read: () => raft.readIndex(), count: () => applied.length }
+    return { ...raft, raft, add: () => raft.propose(1).progress$, read: () => raft.readIndex().progress$, count: () => applied.length }
   },
   scan: (parts: Parts): Counting => {
     const raft = createRaft({ ...parts, stateMachine: scanMachine((sum: number, n: number) => sum + n, 0) })
-    return { ...raft, raft, add: () => raft.propose(1), read: () => raft.readValue(), count: () => now(raft.value$) }
+    return {
+      ...raft,
+      raft,
+      add: () => progressOf(raft.propose(1)),
+      read: () => progressOf(raft.readValue()),
+      count: () => now(raft.value$),
+    }
   },
   store: (parts: Parts): Counting => {
     const store = createStore({ ...parts, slices: { counter }, drainMs: 2_000 })
-    return { ...store, add: () => store.dispatch(counter.added(1)), read: () => store.read$(), count: () => store.getState().counter }
+    return {
+      ...store,
+      add: () => store.dispatch(counter.added(1)).progress$,
+      read: () => store.read$(),
+      count: () => store.getState().counter,
+    }
   },
 }
 

@@ -69,7 +69,7 @@ const atLeader = ({ settings, ...options }: Partial<ProposalsOptions & { readonl
 /** The progress of a proposal, from now on. */
 const storyOf = (proposal: Proposal<string>, then: (tag: string) => void = () => undefined): string[] => {
   const progress: string[] = []
-  proposal.subscribe({
+  proposal.progress$.subscribe({
     next: (event) => {
       const where =
         'index' in event
@@ -483,7 +483,7 @@ it('ten thousand in flight work like one', () => {
 it('a server that forwards does not forward what it proposed as a leader, if it is deposed in that turn', () => {
   const { propose, tell, turn } = atLeader({ forwards: { maxCommands: 10, maxBytes: 100 }, settings: { forwardProposals: true } })
   const events: unknown[] = []
-  propose().subscribe((event) => events.push(event))
+  propose().progress$.subscribe((event) => events.push(event))
   tell(fromLater())
   turn()
   expect(events).toEqual([{ _tag: 'NotLeader', leader: 'n2' }])

@@ -26,11 +26,11 @@ const asksOf = (role$: Observable<string>, tabs$: Observable<Tabs>, { scheduler 
     changeMembership: () => {
       configuration$.next(voters('n1', 'n2'))
       asks$.next('+')
-      return EMPTY
+      return { progress$: EMPTY }
     },
     transferLeadership: (to: string) => {
       asks$.next(to.slice(1))
-      return EMPTY
+      return { progress$: EMPTY }
     },
   } as unknown as TabRaft
   return merge(asks$, leading(raft, tabs$, scheduler))

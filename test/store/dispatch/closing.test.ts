@@ -20,7 +20,7 @@ describe('a store that closes', () => {
     const store = role === 'leader' ? leader() : followers()[0]!
     const taken = store.dispatch(counter.added(1))
     store.close()
-    const late = store.dispatch(counter.added(10))
+    const late = store.dispatch(counter.added(10)).progress$
     store.close()
     run(200)
     expect([present(taken)?._tag, present(late)?._tag, present(store.stopped$)?._tag]).toEqual(['Reduced', 'Stopped', 'Closed'])

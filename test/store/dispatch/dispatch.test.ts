@@ -61,7 +61,7 @@ describe('a store of three servers', () => {
     const cluster = storeCluster(slices)
     cluster.startAll()
     cluster.run(2_000)
-    const { values } = record(merge(...ids.map((id) => cluster.store(id).dispatch(todos.added(a)))))
+    const { values } = record(merge(...ids.map((id) => cluster.store(id).dispatch(todos.added(a)).progress$)))
     cluster.run(1_000)
     expect(values.map(({ _tag }) => _tag).sort()).toEqual(['Reduced', 'Threw', 'Threw'])
     expect(values).toContainEqual({ _tag: 'Threw', index: expect.any(Number), message: 'there is a todo a already' })

@@ -162,7 +162,7 @@ describe('due', () => {
     [{ rows: () => [] }, 'must return a whole table'],
     [{ at: 'when' }, 'add .index("when")'],
     [{ work: undefined }, 'work'],
-    [{ concurrency: 501 }, 'concurrency'],
+    [{ concurrency: 125_001 }, 'concurrency'],
     [{ concurency: 1 }, 'did you mean concurrency?'],
     [{ retryMs: 5 }, 'retryMs'],
   ])('refuses %j', (options, sentence) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, combineLatest, EMPTY, from, map, NEVER, of } from 'rxjs'
+import { BehaviorSubject, combineLatest, EMPTY, from, map, NEVER, type Observable, of } from 'rxjs'
 import { sessionId } from '../../../src/service/ids.js'
 import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
@@ -35,7 +35,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
   const [proposed, said] = [[] as unknown[], [] as string[]]
   const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
     proposed.push({ at: scheduler.now(), entry: fromJson(utf8.decode(bytes)) })
-    return EMPTY as never
+    return { progress$: EMPTY } as never
   }
   const store$ = new BehaviorSubject<ReplicaState>({
     ...emptyReplica(rootReducer),
@@ -159,6 +159,7 @@ describe('an entry', () => {
   const appended = { _tag: 'Appended', index: 7, term: 1 }
   const notLeader = { _tag: 'NotLeader', leader: null }
   const indeterminate = { _tag: 'Indeterminate', index: null }
+  const proposalOf = (event$: Observable<unknown>) => ({ follow: (onEvent: () => void) => event$.subscribe(onEvent) }) as never
 
   it.each([
     ['was refused before is sure: only this try counts', [[notLeader], [appended, applied]], false],
@@ -166,7 +167,7 @@ describe('an entry', () => {
   ])('that %s', (_, tries, mayBeApplied) => {
     const scheduler = new VirtualScheduler()
     const left = [...tries]
-    const { values } = record(proposeUntilApplied(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler))
+    const { values } = record(proposeUntilApplied(() => proposalOf(left.length > 0 ? from(left.shift()!) : NEVER), scheduler))
     const answerAt = 50 * (tries.length - 1)
     scheduler.runUntil(answerAt - 1)
     expect(values).toEqual([])
@@ -179,7 +180,7 @@ describe('an entry', () => {
     const errors: unknown[] = []
     const propose = () => {
       if (scheduler.now() > 0) throw new Error('too long')
-      return of(notLeader) as never
+      return proposalOf(of(notLeader))
     }
     proposeUntilApplied(propose, scheduler).subscribe({ error: (error: unknown) => errors.push(error) })
     scheduler.runUntil(1_000)

@@ -1,13 +1,13 @@
 import { expect, it, jest } from '@jest/globals'
 import { of, type Subscription, VirtualAction, VirtualTimeScheduler } from 'rxjs'
-import type { ReadEvent } from '../../../streams/raft/sinks/reading.js'
+import type { ReadEnding } from '../../../streams/raft/sinks/reading.js'
 import { retryMs } from '../../../streams/store/dispatch/executor.js'
 import { linearizableReads } from '../../../streams/store/read/linearizableReads.js'
 
 it('a read without a leader holds only the timer of its next try, also with a scheduler of RxJS', () => {
   const scheduler = new VirtualTimeScheduler(VirtualAction, 20 * retryMs)
   const schedule = jest.spyOn(scheduler, 'schedule')
-  const readIndex = () => of<ReadEvent<unknown>>({ _tag: 'NotLeader', leader: null })
+  const readIndex = () => of<ReadEnding<unknown>>({ _tag: 'NotLeader', leader: null })
   linearizableReads({ readIndex, state: () => 1, scheduler, maxReads: 1 })
     .read$()
     .subscribe()

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
-import { AsyncSubject, concat, NEVER, type Observable, takeUntil } from 'rxjs'
-import { type Aborted, aborted, abortedBefore, type Signal } from '../../../base/abort.js'
-import { CallHandle, type CallKind } from '../../../base/callHandle.js'
+import { type Aborted, aborted, type Signal } from '../../../base/abort.js'
+import { CallHandle, type CallKind, subscribeByListening } from '../../../base/calls/callHandle.js'
+import type { Ending } from '../../../base/calls/endings.js'
 
 /**
  * Begins a call, unless the signal is aborted already. Its progress ends when the signal is aborted.
@@ -10,30 +10,36 @@ import { CallHandle, type CallKind } from '../../../base/callHandle.js'
  *   signal     ----x
  *   abortable  --a-(i|)         i: Indeterminate, or Aborted for a read
  */
-export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | Aborted> {
-  private readonly call: Pick<CallHandle<unknown, unknown, Failure>, 'endOf' | 'indeterminate'> | null
+export class Abortable<Failure extends Ending> extends CallHandle<unknown, unknown, Failure | Aborted> {
+  private readonly call: Pick<CallHandle<unknown, unknown, Failure>, 'endOf' | 'indeterminate' | 'listen' | 'receive'> | null
   private failure: Failure | Aborted | null = null
+  private listeners: ReadonlyArray<(failure: Failure | Aborted) => void> = []
 
   constructor(
     signal: Signal,
-    protected readonly kind: CallKind<Failure | Aborted>,
+    readonly kind: CallKind<Failure | Aborted>,
     begin: () => CallHandle<unknown, unknown, Failure>,
     onAbort?: () => void,
   ) {
-    const call = signal.aborted ? null : begin()
-    const progress$: Observable<unknown> = call ?? NEVER
-    const failure$ = new AsyncSubject<Failure | Aborted>()
-    super((subscriber) => concat(progress$.pipe(takeUntil(failure$)), failure$).subscribe(subscriber))
-    this.call = call
-    abortedBefore(progress$, signal).subscribe({
-      next: (cause) => {
-        if (call !== null) onAbort?.()
-        this.abortion = { cause }
-        this.failure = this.indeterminate()
-        failure$.next(this.failure)
-      },
-      complete: () => failure$.complete(),
+    super(subscribeByListening)
+    this.call = signal.aborted ? null : begin()
+    this.call?.receive()
+    this.untilEnd(signal, (cause) => {
+      if (this.call !== null) onAbort?.()
+      this.abortion = { cause }
+      const failure = (this.failure = this.indeterminate())
+      for (const listener of this.listeners) listener(failure)
     })
+    this.reportWhenEnded()
+  }
+
+  override listen(onEvent: (event: unknown) => void, onError: (error: unknown) => void): void {
+    if (this.failure !== null) return onEvent(this.failure)
+    this.listeners = this.listeners.concat(onEvent)
+    this.call?.listen(
+      (event) => this.failure === null && onEvent(event),
+      (error) => this.failure === null && onError(error),
+    )
   }
 
   endOf(event: unknown): either.Either<Failure | Aborted, unknown> | null {

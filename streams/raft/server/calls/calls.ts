@@ -3,10 +3,11 @@ import { escapeMark } from '../../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import { type Aborted, onlySignal, type Signal, signalIn, type WaitOptions } from '../../../base/abort.js'
 import { outsideRequests } from '../../../base/asyncContext.js'
-import type { CallHandle, CallKind } from '../../../base/callHandle.js'
+import type { CallHandle, CallKind } from '../../../base/calls/callHandle.js'
+import type { Ending } from '../../../base/calls/endings.js'
 import { byteArray, fn, oneOf, optional } from '../../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../../sinks/membershipProgress.js'
-import { LeadershipTransfer, type TransferEvent, transferKind } from '../../sinks/leadershipTransfer.js'
+import { LeadershipTransfer, type TransferProgress, transferKind } from '../../sinks/leadershipTransfer.js'
 import { Proposal, proposalKind } from '../../sinks/proposal.js'
 import type { ProposalsSink } from '../../sinks/proposals.js'
 import { Reading, readKind } from '../../sinks/reading.js'
@@ -29,7 +30,7 @@ interface CallParts<R> {
   readonly clients: ClientSinks<R>
   readonly asks: Asks | undefined
   readonly closer: Pick<Closing, 'refusesCalls'>
-  readonly lifecycle: Pick<Lifecycle, 'isEnding' | 'failure'>
+  readonly lifecycle: Pick<Lifecycle, 'isEnding'>
 }
 
 /**
@@ -37,21 +38,20 @@ interface CallParts<R> {
  * soon. A server that has stopped says so.
  */
 export const callsOf = <C, R>(
-  { codec, wiring: { scan, queueWatch }, observed: { work }, scheduler }: ServerConfig<C, R>,
+  { codec, wiring: { scan, queueWatch }, observed: { work }, scheduler, origin }: ServerConfig<C, R>,
   { clients, asks, closer, lifecycle }: CallParts<R>,
 ): Calls<R, C> => {
   const { proposals, reads, membership, plannedTransfer } = clients
   queueWatch?.follow(queueOf(proposals))
   const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
-  const call = <Failure>(
+  const call = <Failure extends Ending>(
     signal: Signal | undefined,
     kind: CallKind<Failure | Aborted>,
     begin: () => CallHandle<unknown, unknown, Failure>,
   ): unknown => {
     const watch = (kind as unknown) === proposalKind ? queueWatch : undefined
     const handle = signal === undefined ? begin() : new Abortable(signal, kind, begin, watch && abandoning(watch, scheduler))
-    handle.server = lifecycle
-    return handle
+    return handle.madeAt(origin)
   }
   const asStopped = <Progress extends MembershipStory | LeadershipTransfer>(progress: Progress): Progress => {
     work.refuse(() => progress.tell(stopped))
@@ -76,7 +76,6 @@ export const callsOf = <C, R>(
     const reading = how && ({ consistency: how.consistency, waitsForLeader: how.waitsForLeader } as ReadOptions)
     return call(signal, readKind, () => beginRead((index) => (signal?.aborted === true ? undefined : read(index)), reading))
   }
-  // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
   return {
     propose: (command: C, how?: KeyedOptions) => {
       const signal = scan ? signalIn(how, keyedNames) : signalIn<WaitOptions, 'signal'>(how, onlySignal, withoutKeys)
@@ -108,7 +107,7 @@ export const callsOf = <C, R>(
   } as Calls<R, C>
 }
 
-const started = (event$: Observable<TransferEvent>): LeadershipTransfer => {
+const started = (event$: Observable<TransferProgress>): LeadershipTransfer => {
   const transfer = new LeadershipTransfer()
   outsideRequests(() => event$.subscribe((event) => transfer.tell(event)))
   return transfer

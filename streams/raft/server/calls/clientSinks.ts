@@ -31,7 +31,7 @@ interface ClientParts<R> extends Pick<ProposalsOptions<R>, 'result$'> {
 }
 
 export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, leaver }: ClientParts<R>): ClientSinks<R> => {
-  const { tuning, wiring, leaderWaitMs, scheduler } = config
+  const { tuning, wiring, leaderWaitMs, scheduler, origin } = config
   const { work, holding } = leaver
   const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
   const proposalsOf = wiring.scan?.proposals ?? proposals
@@ -39,9 +39,18 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   const forwarding = { forwards: forwardsOf(tuning), ...waitOf(config, holding), isLeaderClosing: holding.isHeld, mayPassOn }
   const leases = leasing(tuning, scheduler)
   const calls = {
-    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: work.termOfWork, ...forwarding }),
+    proposals: proposalsOf<R>({
+      room: wiring.roomForProposals,
+      scheduler,
+      origin,
+      maxProposals,
+      maxCommandBytes,
+      result$,
+      termOfWork: work.termOfWork,
+      ...forwarding,
+    }),
     reads: reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers }),
-    membership: membership({ scheduler, catchUpTimeoutMs }),
+    membership: membership({ scheduler, origin, catchUpTimeoutMs }),
     transfers: transfers({ scheduler, newLeaderWithinMs: electionTimeoutMs.max, successor: handOver.successor }),
   }
   const plannedTransfer = plannedTransferOf(leaver, calls.transfers.transfer)

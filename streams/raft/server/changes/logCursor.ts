@@ -6,7 +6,7 @@ import { leaderOf, type Server } from '../../../../src/raft/state/server.js'
 import { type Signal, whenAborted } from '../../../base/abort.js'
 import type { Reader, Step } from '../../../base/rx/cursor.js'
 import type { Latest } from '../../../base/rx/hotInternals.js'
-import type { ReadEvent } from '../../sinks/reading.js'
+import type { ReadEnding } from '../../sinks/reading.js'
 import type { Snapshot } from '../../storage/storage.js'
 import { ChangesError } from './changesError.js'
 import { FormerLogs } from './formerLogs.js'
@@ -22,7 +22,7 @@ export interface LogSources {
   /** The last index that the state machine has received. */
   readonly givenIndex: () => LogIndex
   readonly readState: StateLocation<unknown, unknown>['readState']
-  readonly readIndex: () => Observable<ReadEvent<LogIndex>>
+  readonly readIndex: () => Observable<ReadEnding<LogIndex>>
   readonly scheduler: SchedulerLike
 }
 

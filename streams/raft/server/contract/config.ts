@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { checkedStep } from '../../../../src/raft/invariants.js'
+import { type CallOrigin, UnreceivedFailures } from '../../../base/calls/unreceived.js'
 import { clockOf, defaultClock } from '../../../base/time/defaultClock.js'
 import type { SnapshotOptions } from '../../sinks/snapshotPolicy.js'
 import { bytes, type Codec } from '../../wire/codec.js'
@@ -19,6 +20,8 @@ export interface ServerConfig<C, R> extends ServerContext, Required<Pick<RaftOpt
   readonly leaderWaitMs: number | undefined
   readonly wiring: Wiring
   readonly observed: Observed
+  /** The calls of this server report to it. Its lifecycle notes a failure here. */
+  readonly origin: CallOrigin
 }
 
 /** Throws `InvalidOption`. */
@@ -44,6 +47,7 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     conditions: wiring.conditions ?? new Conditions(),
     warn,
     observed,
+    origin: { unreceived: wiring.unreceived ?? new UnreceivedFailures(warn, scheduler) },
     state$: observed.state$,
     server: () => observed.state$.current,
   }

@@ -5,7 +5,9 @@ import type { Role } from '../../../../src/raft/state/role.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import type { Inspection } from '../../loop/run.js'
 import type { Rejected } from '../../network/network.js'
-import type { Aborted, Call, Signal, WaitOptions } from '../../../base/abort.js'
+import type { Signal, WaitOptions } from '../../../base/abort.js'
+import type { Call } from '../../../base/calls/awaitable.js'
+import type { Close } from '../../../base/calls/awaitableClose.js'
 import type { Disposing } from '../../../base/dispose.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
 import type { MembershipStage, MembershipStory } from '../../sinks/membershipProgress.js'
@@ -29,14 +31,14 @@ type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
  * streams only watches. They complete when the server stops, and `stopped$` says why. Only `changes` and `applyFrom`
  * can fail. `await using` closes it.
  *
- * Each call that waits takes a `signal`. If that is aborted already, nothing is done, and the call ends as `Aborted`.
- * Later it ends as `Indeterminate`, and a read as `Aborted`.
+ * The Observable of a call fails if the call has surely changed nothing. Each call that waits takes a `signal`. If that
+ * is aborted already, the call fails as `Aborted`. Later it emits `Indeterminate`, and a read fails as `Aborted`.
  *
  * @example
  * server.start()
  * server.stopped$.subscribe(({ _tag }) => alarm(`stopped: ${_tag}`))
  * console.log(await server.propose(1).result()) // the state machine's answer
- * await firstValueFrom(server.close()) // { _tag: 'Closed' }
+ * await server.close() // { _tag: 'Closed' }
  */
 export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeading, Disposing {
   readonly id: NodeId
@@ -47,17 +49,17 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * over (thesis §3.10). After twice `electionTimeoutMs.max` at most, the write in flight finishes, and the files are
    * closed. A write that waits for disk space or a file descriptor is given up. Proposals that have not ended are
    * `Indeterminate`. Work in `whileLeading` that listens to `closing$` first gets up to five seconds. While
-   * replicas lag, the other stages may use the rest of that time. Returns `stopped$`,
-   * which emits when all is closed.
+   * replicas lag, the other stages may use the rest of that time. Await it, or subscribe to it:
+   * both give the value of `stopped$` when all is closed.
    */
-  close(): Observable<StopReason>
+  close(): Close<StopReason>
   /** Stops at once, as a crash would. */
   kill(): void
   /**
    * Sends a command to the log, and returns its progress. Await `result()` for the state machine's result. If the
    * signal aborts first, only the wait ends, and the command may still be applied.
    */
-  propose(command: Input, options: WaitOptions | undefined): Call<ProposalEvent<R> | Aborted, R>
+  propose(command: Input, options: WaitOptions | undefined): Call<ProposalEvent<R>, R>
   /**
    * Proposes a command, at once and only once. `Proposal` emits its progress. Only the leader accepts it; other servers
    * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and reports the result of
@@ -68,7 +70,7 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Emits an index once this server has applied every command that was acknowledged before the call. The signal ends
    * the wait.
    */
-  readIndex(options: AbortableRead): Call<ReadEvent<LogIndex> | Aborted, LogIndex>
+  readIndex(options: AbortableRead): Call<ReadEvent<LogIndex>, LogIndex>
   /**
    * Emits an index when the state machine here has applied everything up to it. That includes everything that any
    * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written.
@@ -78,14 +80,14 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Calls `read` once this server has applied every command that was acknowledged before the call, and emits its
    * result. If the signal aborts first, `read` is not called.
    */
-  read$<A>(read: (index: LogIndex) => A, options: AbortableRead): Call<ReadEvent<A> | Aborted, A>
+  read$<A>(read: (index: LogIndex) => A, options: AbortableRead): Call<ReadEvent<A>, A>
   /**
    * Like `readIndex`, but then calls `read` with the index, once and at once, and emits its result. Use it to read your
    * own state machine. If `read` throws, the stream fails with that error.
    */
   read$<A>(read: (index: LogIndex) => A, options?: ReadOptions): Reading<A>
   /** Adds, removes, promotes or demotes members (§6). An aborted signal ends only the wait, and the change goes on. */
-  changeMembership(change: Membership, options: WaitOptions | undefined): Call<MembershipStage | Aborted, Configuration>
+  changeMembership(change: Membership, options: WaitOptions | undefined): Call<MembershipStage, Configuration>
   /**
    * Changes the members (§6), at once and only once. `MembershipStage` reports the progress. Servers in `add` join as
    * learners, catch up, and then vote. Only the leader accepts it; other servers refuse it and name the leader. Throws
@@ -100,7 +102,7 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    */
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
   /** Hands the leadership to another voter. An aborted signal ends only the wait, and the transfer goes on. */
-  transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent | Aborted, NewLeader>
+  transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent, NewLeader>
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
    * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`, but

@@ -3,6 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import type { Fitness } from '../../../../src/raft/successors.js'
 import type { Signal } from '../../../base/abort.js'
+import type { UnreceivedFailures } from '../../../base/calls/unreceived.js'
 import type { Protocol } from '../../loop/router.js'
 import type { Sink } from '../../loop/sink.js'
 import type { Rejected } from '../../network/network.js'
@@ -52,11 +53,15 @@ export interface Wiring extends SharedWiring {
   readonly linger?: Linger | undefined
   /** A scan or a store makes it before its server, because its own parts need it. */
   readonly work?: LeaderWork
+  /** A store makes it, because its commands report there too. */
+  readonly unreceived?: UnreceivedFailures
   /** A scan or a store makes it, in order to grant graces. Default: the server waits only for slow votes. */
   readonly electionWaiting?: ElectionWaiting
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
   readonly queueWatch?: QueueWatch
+  /** The memory for pending proposals. Only a replica knows its heap. */
+  readonly roomForProposals?: number
   readonly scan?: ScanWiring
   /** Wraps two sinks of a server without a `scanMachine`: see `withStandIn`. */
   readonly standIn?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }

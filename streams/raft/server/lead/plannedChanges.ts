@@ -6,7 +6,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { timeoutsOf } from '../../../../src/raft/lag.js'
 import { present } from '../../../base/rx/present.js'
 import { type Sink, sinkOf } from '../../loop/sink.js'
-import type { TransferEvent } from '../../sinks/leadershipTransfer.js'
+import type { TransferProgress } from '../../sinks/leadershipTransfer.js'
 import { stopped } from '../../sinks/stopped.js'
 import type { Transfer } from '../contract/wiring.js'
 import { leave, type Leaver } from './leave.js'
@@ -30,10 +30,10 @@ const boundCalls = ({ work, state$, scheduler }: Leaver): Observable<unknown> =>
   )
 
 /** After the other events, the end of the lead ends the pause. */
-const hasFailed = ({ _tag }: TransferEvent): boolean => !['Started', 'Transferred', 'OtherLeader', 'Indeterminate'].includes(_tag)
+const hasFailed = ({ _tag }: TransferProgress): boolean => !['Started', 'Transferred', 'OtherLeader', 'Indeterminate'].includes(_tag)
 
 /** It is cold. Its subscriber can call it off while it waits for the work and the runs, and not later. */
-export type PlannedTransfer = (to: NodeId | null, isUrgent?: boolean) => Observable<TransferEvent>
+export type PlannedTransfer = (to: NodeId | null, isUrgent?: boolean) => Observable<TransferProgress>
 
 /** A transfer that Raft would refuse does not disturb the work. */
 export const plannedTransferOf =
@@ -47,7 +47,7 @@ export const plannedTransferOf =
       const calls$ = boundCalls(leaver).pipe(tap({ subscribe: () => (isDrained = true) }))
       const transfer$ = defer(() => (state$.current === null ? of(stopped) : transfer(to)))
       const running = leave(leaver, purpose, calls$, isUrgent)
-        .pipe(concatMap((answer): Observable<TransferEvent> => (answer._tag === 'Transferring' ? of(answer) : transfer$)))
+        .pipe(concatMap((answer): Observable<TransferProgress> => (answer._tag === 'Transferring' ? of(answer) : transfer$)))
         .subscribe({
           next: (event) => {
             // The hold ends before the caller learns of a failure, so that the caller can try again at once.

@@ -17,7 +17,7 @@ import {
   tap,
 } from 'rxjs'
 import type { HostSignal } from '../../../base/abort.js'
-import type { CallHandle } from '../../../base/callHandle.js'
+import type { CallHandle } from '../../../base/calls/callHandle.js'
 
 /** The work of one term. */
 export type Work<T> = (term: number, closing$: Observable<void>, signal: HostSignal) => ObservableInput<T>
@@ -99,7 +99,7 @@ export class LeaderWork {
   }
 
   /** Counts a call that has just been made until it ends, if it is bound. */
-  track<Call extends Pick<CallHandle<unknown, unknown, unknown>, 'whenEnded'>>(call: Call, isBound = this.#lead._tag === 'Binding'): Call {
+  track<Call extends Pick<CallHandle<unknown, unknown, never>, 'whenEnded'>>(call: Call, isBound = this.#lead._tag === 'Binding'): Call {
     if (!isBound) return call
     this.#boundCalls$.next(this.#boundCalls$.value + 1)
     call.whenEnded(this.#onCallEnded)

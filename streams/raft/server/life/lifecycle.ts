@@ -15,6 +15,7 @@ import {
 } from 'rxjs'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import { outsideRequests, within } from '../../../base/asyncContext.js'
+import type { CallOrigin } from '../../../base/calls/unreceived.js'
 import type { Inspection } from '../../loop/run.js'
 import { endedBy } from '../../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../../base/rx/watcher.js'
@@ -32,14 +33,13 @@ export interface LifecycleOptions {
   /** The server's loop on an open storage: subscribing to it runs the server. */
   readonly loop: (recovered: Recovered, storage: LoopStorage) => Observable<Inspection>
   readonly observed: Observed
+  readonly origin: CallOrigin
 }
 
 /** Opens the storage, runs the server, and stops it. Each of these happens once. */
 export class Lifecycle {
   /** Emits why the server stopped, and completes; replays. */
   readonly stopped$ = new ReplaySubject<StopReason>(1)
-  /** What has made the server fail, for the errors of its callers. */
-  failure: { readonly cause: unknown } | undefined
   #phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
   /** Emits when the server begins to stop. Its storage is still open then. */
@@ -122,7 +122,7 @@ export class Lifecycle {
   #stop(reason: StopReason): void {
     if (this.#isOver) return
     this.#phase = 'stopped'
-    if ('message' in reason) this.failure = { cause: ('cause' in reason ? reason.cause : undefined) ?? reason }
+    if ('message' in reason) this.options.origin.failure = { cause: ('cause' in reason ? reason.cause : undefined) ?? reason }
     this.haltLoop$.next()
     tearDownSafely(() => this.#finishing.unsubscribe())
     tearDownSafely(() => this.#releaseStorage$.next())
@@ -130,6 +130,7 @@ export class Lifecycle {
     const { apply$, restore$ } = this.options.applied
     for (const stream$ of [state$, apply$, restore$, rejected$, inspect$]) stream$.complete()
     work.end()
+    this.options.origin.unreceived.flush()
     this.stopped$.next(Object.freeze(reason))
     completeSafely(this.stopped$)
   }

@@ -1,4 +1,6 @@
 import {
+  catchError,
+  concatMap,
   defer,
   distinctUntilChanged,
   EMPTY,
@@ -8,9 +10,12 @@ import {
   map,
   type Observable,
   type ObservableInput,
+  type SchedulerLike,
   startWith,
   switchMap,
   take,
+  throwError,
+  timer,
 } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { endOfFormerTerms } from '../../../../src/raft/state/past.js'
@@ -18,6 +23,7 @@ import type { Role } from '../../../../src/raft/state/role.js'
 import { leads } from '../../../../src/raft/state/server.js'
 import type { HostSignal } from '../../../base/abort.js'
 import { type AsyncContext, presentContext, within } from '../../../base/asyncContext.js'
+import { isOfCall } from '../../../base/calls/endings.js'
 import type { LeaderWork, Work } from './leaderWork.js'
 import type { Observed } from './observed.js'
 
@@ -26,8 +32,8 @@ export interface WhileLeading {
   /**
    * Runs `work` in each term in which this server leads, and emits its values (cold). The work begins when the commands
    * of earlier terms are applied, so the state is current. It is unsubscribed when the server hands over, steps down or
-   * stops, and begins again if a hand-over fails. The stream fails if the work fails, and completes when the server
-   * stops. Throws `InvalidOption`.
+   * stops, and begins again if a hand-over fails. The stream completes when the server stops. It fails if the work
+   * fails, but not for a call that the end of the lead has refused. Throws `InvalidOption`.
    *
    * The commands of this server commit only in the term of the work. But a promise can outlive the work, so pass
    * `signal` to each call that follows an `await`. It is aborted before any call could reach another leader.
@@ -58,11 +64,11 @@ interface Leader extends Pick<Observed, 'state$' | 'inspect$'> {
 
 /** Makes the method of a server. In each lead, `term$` emits the term when the work may begin. */
 export const whileLeadingAt =
-  (role$: Roles, leaderWork: LeaderWork, term$: Observable<number>): WhileLeading['whileLeading'] =>
+  (role$: Roles, leaderWork: LeaderWork, term$: Observable<number>, scheduler: SchedulerLike): WhileLeading['whileLeading'] =>
   (work) => {
     if (!isObservable(work) && typeof work !== 'function')
       throw new InvalidOption('work', 'must be an Observable, or a function that returns an Observable or a promise')
-    return defer(() => duringLead(role$, leaderWork.run(term$, inContext(presentContext(), work))))
+    return defer(() => duringLead(role$, leaderWork.run(term$, workOf(work, presentContext(), scheduler))))
   }
 
 /** Emits the term when a leader has applied the commands of earlier terms. */
@@ -79,10 +85,20 @@ export const whenCurrent = ({ state$, inspect$, hasApplied = (index) => state$.v
     )
   })
 
-const inContext =
-  <T>(context: AsyncContext, work: Observable<T> | Work<T>): Work<T> =>
+/**
+ * A server refuses the calls of its work a moment before it ends that work. So the error of a call waits for the next
+ * turn, as a rejection does, and counts only if the work still runs then.
+ */
+const workOf =
+  <T>(work: Observable<T> | Work<T>, context: AsyncContext, scheduler: SchedulerLike): Work<T> =>
   (...given) =>
-    defer(() => (isObservable(work) ? work : work(...given))).pipe(within(context))
+    defer(() => (isObservable(work) ? work : work(...given))).pipe(
+      catchError((error: unknown) => {
+        const error$ = throwError(() => error)
+        return isOfCall(error) ? timer(0, scheduler).pipe(concatMap(() => error$)) : error$
+      }),
+      within(context),
+    )
 
 /**
  * Subscribes to `work$` in each lead. A plain `switchMap` would let it outlive a leader that stops, because `role$`

@@ -133,6 +133,11 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
     counter('proposals_total', 'Completed proposals, by outcome.', byLabel('outcome', outcomesOf(proposals))),
     gauge('reads_pending', 'Reads in flight.', reads.pending),
     counter('reads_total', 'Completed reads, by outcome.', byLabel('outcome', { answered: reads.answered, refused: reads.refused })),
+    counter(
+      'unreceived_failures_total',
+      'Calls that have failed while nothing awaited them or took their errors.',
+      metrics.unreceivedFailures,
+    ),
     ...(metrics.idempotencyKeys === undefined ? [] : keyFamilies(metrics.idempotencyKeys)),
   ]
 }

@@ -40,6 +40,8 @@ export interface Metrics extends Counts, Timings {
   readonly copies: ReadonlyArray<string>
   readonly proposals: ProposalCounts
   readonly reads: ReadCounts
+  /** The calls whose failure was logged, because it has rejected no promise and failed no subscriber. */
+  readonly unreceivedFailures: number
   /** The progress of each other server. It is empty unless this server leads. */
   readonly followers: ReadonlyArray<FollowerMetrics>
   /** Only for a `scanMachine`. */
@@ -121,7 +123,7 @@ export const counting = () => {
   }
 }
 
-export interface MetricsParts extends Pick<Metrics, 'copies' | 'group'> {
+export interface MetricsParts extends Pick<Metrics, 'copies' | 'group' | 'unreceivedFailures'> {
   readonly proposals: ProposalCounts
   readonly reads: ReadCounts
   readonly counts: Counts & Timings
@@ -133,7 +135,7 @@ export interface MetricsParts extends Pick<Metrics, 'copies' | 'group'> {
 
 export const metricsOf = (
   server: Server,
-  { group, proposals, reads, counts, storageBytes, copies, nowMs, idempotencyKeys }: MetricsParts,
+  { group, proposals, reads, unreceivedFailures, counts, storageBytes, copies, nowMs, idempotencyKeys }: MetricsParts,
 ): Metrics => ({
   id: server.id,
   group,
@@ -155,6 +157,7 @@ export const metricsOf = (
   copies,
   proposals,
   reads,
+  unreceivedFailures,
   followers: followersOf(server, nowMs),
   ...counts,
   ...(idempotencyKeys && { idempotencyKeys }),

@@ -38,7 +38,10 @@ export interface Tuning extends Omit<Settings, 'holdsVersion' | 'standsAtOnce' |
    * `electionTimeoutMs.max`, so that other servers stand first. A server of any priority votes, and can be elected.
    */
   readonly electionPriority: number
-  /** The most proposals that have not ended; the next one is `Overloaded`. */
+  /**
+   * The most proposals that have not ended. The next one is `Overloaded`, and so is one while they take 512 MiB, or
+   * with `openRaft` a quarter of the heap.
+   */
   readonly maxProposals: number
   /** The most reads that have not ended; the next one is `Overloaded`. */
   readonly maxReads: number
@@ -66,7 +69,7 @@ export const defaultTuning: Tuning = {
   ...defaultSettings,
   heartbeatMs: 100,
   electionPriority: 100,
-  maxProposals: 1 << 16,
+  maxProposals: 250_000,
   maxReads: 1 << 16,
   maxCommandBytes: 4 << 20,
   maxWaitingSends: 4_096,
@@ -148,7 +151,7 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
  * Fills in the defaults and checks the options. Throws `InvalidOption`.
  *
  * @example
- * tuned({ heartbeatMs: 50 }).maxProposals // 65,536: the others have their defaults
+ * tuned({ heartbeatMs: 50 }).maxProposals // 250,000: the others have their defaults
  */
 export const tuned = (options: Partial<Tuning>): Tuning => tuningIn(known(options, namesIn(defaultTuning)))
 

@@ -16,7 +16,7 @@ import {
 import { noLongerDue } from '../../../../src/store/format/problems.js'
 import type { HostSignal } from '../../../base/abort.js'
 import { type AsyncContext, within } from '../../../base/asyncContext.js'
-import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
+import { DispatchError, type DispatchEnding } from '../../dispatch/dispatch.js'
 import type { Command } from '../../define/slice.js'
 import { withTimeout } from '../timeout.js'
 
@@ -28,7 +28,7 @@ export interface Failure {
 
 export interface AttemptContext {
   /** With `ifDue`, the leader declines the command unless the row is still due when its turn comes. */
-  readonly dispatch: (command: Command, ifDue: boolean) => Observable<DispatchEvent>
+  readonly dispatch: (command: Command, ifDue: boolean) => Observable<DispatchEnding>
   /** False once the row has another time, or none. A reducer may then decline. */
   readonly isDue: () => boolean
   /** True if the row was made anew. A command for the former row would clear the time of the new one. */

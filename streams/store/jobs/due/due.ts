@@ -25,7 +25,7 @@ import type { ReplicaChange } from '../../../../src/store/log/replica.js'
 import { sharedChangesBetween, type TableChanges } from '../../../../src/store/table/changes.js'
 import type { LeaderWork } from '../../../raft/server/life/leaderWork.js'
 import type { Command } from '../../define/slice.js'
-import type { DispatchEvent } from '../../dispatch/dispatch.js'
+import type { DispatchEnding } from '../../dispatch/dispatch.js'
 import type { ClockCheck } from '../../lead/clockCheck.js'
 import type { RunLog } from '../log.js'
 import type { MarkRun } from '../runMarkers.js'
@@ -40,7 +40,7 @@ import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
 export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncContext'> {
-  readonly dispatch: (command: Command) => Observable<DispatchEvent>
+  readonly dispatch: (command: Command) => Observable<DispatchEnding>
   readonly term: number
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>

@@ -34,7 +34,15 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
     const logged = validatePageCommand(rootReducer, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = rootReducer.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version: given.version, sent, bytes: utf8Length(toJson(sent)), since, dispatched: new Dispatched() }
+    const pending = {
+      place: 0,
+      command,
+      version: given.version,
+      sent,
+      bytes: utf8Length(toJson(sent)),
+      since,
+      dispatched: new Dispatched(),
+    }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

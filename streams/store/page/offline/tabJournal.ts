@@ -25,7 +25,7 @@ import type { StorageTask } from '../../../../src/store/page/storage.js'
 import { locked, released } from '../../../base/browser/locks.js'
 import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Records } from '../../../raft/storage/records/records.js'
-import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
+import { DispatchError, type DispatchEnding } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
 import { clonePlain } from '../../../../src/store/values/json.js'
 import { loadingState } from '../pageState.js'
@@ -316,7 +316,7 @@ export class TabJournal implements PageJournal {
   }
 
   /** A failure that no subscriber hears becomes a warning. */
-  private announce(command: StoreCommand, event: DispatchEvent): void {
+  private announce(command: StoreCommand, event: DispatchEnding): void {
     const isHeard = this.restored$.observed
     this.restored$.next({ command, event })
     if (!isHeard && event._tag !== 'Reduced')

@@ -78,7 +78,7 @@ export class StoreChecks {
     const dispatch = store.dispatch.bind(store)
     store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {
       const dispatched = dispatch(command, options)
-      dispatched.subscribe(this.commands.dispatched(command, options?.user ?? null, options?.version))
+      dispatched.watched$.subscribe(this.commands.dispatched(command, options?.user ?? null, options?.version))
       this.dispatched$.next({ id: store.id, dispatched })
       return dispatched as never
     }

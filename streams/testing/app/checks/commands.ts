@@ -1,12 +1,12 @@
 import { isBuiltInProblem } from '../../../../src/store/format/problems.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
-import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import { commandText, type Story } from '../story.js'
 import { type Code, type CommandKeys, keyOfDispatch, keysOfChange, keysOfDispatch } from './commandKeys.js'
 import { canonical, type Change, type History } from './history.js'
 
 /** The end of a command that names its entry. */
-type Acknowledged = Extract<DispatchEvent, { readonly index: number }>
+type Acknowledged = Extract<DispatchEnding, { readonly index: number }>
 
 class Counts extends Map<string, number> {
   of(key: string): number {
@@ -44,7 +44,7 @@ export class CommandCheck {
   }
 
   /** Returns the check of the command's end. That gives the history of an acknowledged command, or null. */
-  dispatched(command: StoreCommand, user: string | null, version?: number): (end: DispatchEvent) => History | null {
+  dispatched(command: StoreCommand, user: string | null, version?: number): (end: DispatchEnding) => History | null {
     const key = keyOfDispatch(this.code, command, user, version)
     const firstHistory = this.histories.length - 1
     this.allowed.add(key, 1)

@@ -20,7 +20,7 @@ const cleanStop: StoreFault['act'] = async ({ cluster }, random, forMs) => {
     tell(cluster, `restarts ${machine.id}, which has a command in flight`)
     process.lifetime.add(() => stopped.push(machine))
     process.after(whole(random, { min: 1, max: 10 }), () => machine.close(whole(random, downMs)))
-    dispatched.subscribe(({ _tag }) => {
+    dispatched.watched$.subscribe(({ _tag }) => {
       if (present(store.stopped$) !== null && _tag === 'Indeterminate')
         run.story.fail('members', `\`close()\` has cut off a command at ${machine.id}, though the cluster is healthy.`)
     })

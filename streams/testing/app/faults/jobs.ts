@@ -23,7 +23,7 @@ const wrongLeaderClock: StoreFault['act'] = async ({ cluster, options }, random,
     // A leader may still propose what it has made before the jump.
     if (leader !== machine && (entry?._tag === 'Changes' || entry?._tag === 'Hold')) fail(`proposes ${entry._tag}`)
   })
-  leader?.running?.process.enter(() => void leader.running?.store.raft.transferLeadership(machine.id))
+  leader?.running?.process.enter(() => void leader.running?.store.raft.transferLeadership(machine.id).receive())
   await operator.sleep(forMs)
   if (!(await operator.until(() => cluster.leader() !== machine, 30_000))) fail('still leads')
   watching.unsubscribe()

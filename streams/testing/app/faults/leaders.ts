@@ -27,7 +27,7 @@ const pause: Strike = (leader, _, ms) => {
 
 /** The proposal then reaches the next leader, which has not made it. */
 const handOver: Strike = ({ running }) => {
-  running!.store.raft.transferLeadership()
+  running!.store.raft.transferLeadership().receive()
   return 'hands over'
 }
 

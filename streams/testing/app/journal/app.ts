@@ -22,7 +22,7 @@ export const journalOf = (seed: number, clients: number, isUpgraded: boolean) =>
   const client = ({ dispatch, read, random }: SimulatedUser<State>): unknown => {
     const token = `t${++tokens}`
     const signal = random() < 0.2 ? AbortSignal.timeout(whole(random, { min: 0, max: 200 })) : undefined
-    dispatch(drawCommand(random, token), { signal }).subscribe((end) => {
+    dispatch(drawCommand(random, token), { signal }).progress$.subscribe((end) => {
       if (end._tag === 'Reduced') deepStrictEqual(typeof end.answer, 'number')
       if (end._tag === 'Reduced' && numbers.has(token)) deepStrictEqual(end.answer, numbers.get(token))
       if (end._tag === 'Threw') deepStrictEqual(end.message, 'a reducer that fails')

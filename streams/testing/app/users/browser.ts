@@ -3,7 +3,7 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { type QueryResult, refuseQuery } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Command } from '../../../store/define/slice.js'
-import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import type { User } from '../../../store/serve/user.js'
 import type { History } from '../checks/history.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -68,7 +68,7 @@ export class Browser {
   }
 
   /** A command of a visit that has this code. */
-  dispatch(code: UserCode, command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+  dispatch(code: UserCode, command: Command, signal: AbortSignal): Promise<DispatchEnding> {
     if (code === this.code) return this.page!.dispatch(command, signal)
     return Promise.resolve({ _tag: 'Stopped', message: 'A page of another version has replaced that of the visit.' })
   }

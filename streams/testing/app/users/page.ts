@@ -2,7 +2,7 @@ import { Observable, Subscription } from 'rxjs'
 import type { QueryResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Command } from '../../../store/define/slice.js'
-import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import { connectStore } from '../../../store/page/connectStore.js'
 import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
 import type { OfflineStorage } from '../../../store/page/offline/types.js'
@@ -96,7 +96,7 @@ export class Page {
   }
 
   /** Resolves as `Indeterminate` if the page closes first. */
-  dispatch(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+  dispatch(command: Command, signal: AbortSignal): Promise<DispatchEnding> {
     const { process, user, code } = this.parts
     const checkEnd = this.cluster.checks.commands.dispatched(command, user?.id ?? null, code.version)
     const call = { command }
@@ -106,7 +106,7 @@ export class Page {
         this.pending.delete(call)
         resolve({ _tag: 'Indeterminate' })
       })
-      const ended = (end: DispatchEvent): void => {
+      const ended = (end: DispatchEnding): void => {
         const history = checkEnd(end)
         if (history !== null && 'index' in end) this.checkShown(history, end.index)
         if (end._tag === 'Indeterminate' && !signal.aborted) this.checkIndeterminate(command)
@@ -114,7 +114,7 @@ export class Page {
         waiting.unsubscribe()
       }
       process.lifetime.add(waiting)
-      process.enter(() => this.store.dispatch(command, { signal }).pipe(process.whileAlive()).subscribe(ended))
+      process.enter(() => this.store.dispatch(command, { signal }).progress$.pipe(process.whileAlive()).subscribe(ended))
     })
   }
 

@@ -5,7 +5,7 @@ import type { State } from '../../../../src/store/values/state.js'
 import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'
-import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import { Dispatched, type DispatchError, type DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import { firstLiveValue, validQueryKey } from '../../../store/read/queryError.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedUser } from '../application.js'
@@ -28,7 +28,7 @@ export class User {
   /** The number of visits that have begun. */
   visits = 0
   /** The ways in which the commands of this user have ended. */
-  readonly ends = new Set<DispatchEvent['_tag']>()
+  readonly ends = new Set<DispatchEnding['_tag']>()
   /** The code of the present visit. */
   private code: UserCode
   private isVisiting = false
@@ -144,7 +144,7 @@ export class User {
     const withdrawal = new AbortController()
     const dispatched = new Dispatched(() => withdrawal.abort())
     dispatched.abortWith(options?.signal)
-    const ended = (end: DispatchEvent): void => {
+    const ended = (end: DispatchEnding): void => {
       if (end._tag !== 'Reduced') story.tell(name, `gets ${endText(end)} for ${commandText(command)}`)
       this.ends.add(end._tag)
       this.pending.delete(dispatched)
@@ -155,7 +155,7 @@ export class User {
     return dispatched
   }
 
-  private async send(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+  private async send(command: Command, signal: AbortSignal): Promise<DispatchEnding> {
     const { browser, process } = this
     const end = await (browser?.dispatch(this.code, command, signal) ?? this.dispatchAtReplica(command, signal))
     await process.sleep(1)
@@ -164,10 +164,10 @@ export class User {
     return end
   }
 
-  private async dispatchAtReplica(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+  private async dispatchAtReplica(command: Command, signal: AbortSignal): Promise<DispatchEnding> {
     const options = { signal, user: this.name, version: this.code.version }
     try {
-      return await this.cluster.request(this.process, (store) => firstValueFrom(store.dispatch(command, options)))
+      return await this.cluster.request(this.process, (store) => firstValueFrom(store.dispatch(command, options).progress$))
     } catch (error) {
       if (isNamed(error, 'DispatchError')) return (error as DispatchError).reason
       // The previous release may not know the command.

@@ -20,7 +20,7 @@ const transfer: Fault['begin'] = (cluster, random) => {
   if (leader === null) return null
   const to = random() < 0.5 ? undefined : oneOf(random, cluster.servers).id
   const outcome = { started: false, transferred: false }
-  leader.raft?.transferLeadership(to).subscribe(({ _tag }) => {
+  leader.raft?.transferLeadership(to).progress$.subscribe(({ _tag }) => {
     if (_tag === 'Started') outcome.started = true
     if (_tag === 'Transferred') outcome.transferred = true
   })

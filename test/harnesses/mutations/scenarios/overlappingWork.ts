@@ -6,6 +6,7 @@ import { createStore, reducer, slice } from '../../../../streams/store.js'
 import { now } from '../../../raft/server/cluster.js'
 import { seededRandom, virtualTime } from '../../../virtualTime.js'
 import { findings, type Scenario, spread } from './scenario.js'
+import { progressOf } from '../../../progress.js'
 
 /** By the number of a command: the term of each leader whose reducer has applied it. */
 type Terms = Record<string, number[]>
@@ -90,7 +91,7 @@ export const overlappingWork: Scenario = {
     const calls: Made[] = []
     const call = (worker: Worker, term: number | null, signal?: AbortSignal): void => {
       const made: Made = { term, hasSignal: signal !== undefined }
-      const end$ = worker.call(calls.push(made) - 1, signal).pipe(last())
+      const end$ = progressOf(worker.call(calls.push(made) - 1, signal)).pipe(last())
       end$.subscribe(({ _tag }) => (made.end = _tag))
     }
     for (const worker of workers) worker.start()

@@ -1,7 +1,8 @@
-import { finalize, interval, mergeMap } from 'rxjs'
+import { finalize, interval, mergeMap, type Observable } from 'rxjs'
 import { now } from '../../../raft/server/cluster.js'
 import { scanWithLeader } from '../../../raft/server/plannedChanges.js'
 import { findings, type Scenario } from './scenario.js'
+import { progressOf } from '../../../progress.js'
 
 const changes = ['close', 'removal', 'refused removal', 'transfer'] as const
 
@@ -13,7 +14,7 @@ export const plannedChanges: Scenario = {
     const { say, violations } = findings()
     const { leader, followers, network, scheduler, run, keepCalling } = scanWithLeader({ seed })
     const change = changes[seed % changes.length]!
-    const work$ = interval(5, scheduler).pipe(mergeMap(() => leader.propose(1)))
+    const work$ = interval(5, scheduler).pipe(mergeMap((): Observable<{ readonly _tag: string }> => progressOf(leader.propose(1))))
     const lastClaim = (): void => {
       const isLeader = now(leader.role$) === 'Leader'
       leader.propose(1).subscribe(({ _tag }) => _tag === 'Applied' && !isLeader && say('work', 'a successor has applied a claim'))

@@ -70,7 +70,7 @@ const outbox: Property = (random) => {
     answer({ _tag: 'Registered', session: lastSession })
   }
   const dispatch = (): void => {
-    commands.push({ n: commands.length, command: null, bytes: 10, since: 1 })
+    commands.push({ n: commands.length, place: commands.length, command: null, bytes: 10, since: 1 })
     take({ _tag: 'Dispatched', command: commands.at(-1)!, context })
   }
   const always = [

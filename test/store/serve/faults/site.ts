@@ -108,7 +108,8 @@ export class Site {
       link,
       reasons,
       endings,
-      add: (text: string, how?: WaitOptions) => page.dispatch(list.added(text), how).subscribe(({ _tag }) => (endings[text] = _tag)),
+      add: (text: string, how?: WaitOptions) =>
+        page.dispatch(list.added(text), how).progress$.subscribe(({ _tag }) => (endings[text] = _tag)),
       settle: () => this.run(30_000, isSettled),
     }
   }
