@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { filter, merge, mergeMap, map, observeOn, take } from 'rxjs'
+import { catchError, EMPTY, filter, merge, mergeMap, map, observeOn, take } from 'rxjs'
 import type * as Library from '../streams/index.js'
 import { seeded } from '../streams/testing/random.js'
 import { median } from './measure.js'
@@ -51,7 +51,7 @@ const failover = (seed: number, { roundTripMs, priority }: Scene): Failover | nu
       leader.role$.pipe(
         filter((role) => role === 'Leader'),
         observeOn(scheduler),
-        mergeMap(() => leader.propose(Uint8Array.of(1))),
+        mergeMap(() => leader.propose(Uint8Array.of(1)).pipe(catchError(() => EMPTY))),
         filter(({ _tag }) => _tag === 'Committed'),
         map(() => ({ ms: scheduler.now() - since, hasLastWon: leader.id === 'n3', leader })),
       )

@@ -36,16 +36,22 @@ export const median = (values: ReadonlyArray<number>): number => [...values].sor
 
 /**
  * Keeps `concurrency` operations in flight until `total` are done. Each acknowledgement starts the next operation.
- * `operation` gives a function that starts one and calls `done` once.
+ * `operation` gives a function that starts one and calls `done` once. It fails if none ends for a minute.
  */
 export const keepUnderWay = (
   concurrency: number,
   total: number,
   operation: (done: () => void, failed: (reason: unknown) => void) => () => void,
-): Promise<void> =>
-  new Promise((resolve, reject) => {
+): Promise<void> => {
+  let watchdog: NodeJS.Timeout
+  return new Promise<void>((resolve, reject) => {
     let started = 0
     let done = 0
+    let doneBefore = 0
+    watchdog = setInterval(() => {
+      if (done === doneBefore) reject(new Error(`The run has stalled after ${done} of ${total} operations.`))
+      doneBefore = done
+    }, 60_000)
     // Use one function for all operations, so that the measuring costs little.
     const start = operation(() => {
       if (++done === total) resolve()
@@ -57,4 +63,5 @@ export const keepUnderWay = (
       start()
     }
     for (let i = 0; i < concurrency; i++) next()
-  })
+  }).finally(() => clearInterval(watchdog))
+}

@@ -7,8 +7,9 @@ export const proposeAll = (leader: Raft, command: Uint8Array, concurrency: numbe
   keepUnderWay(concurrency, total, (done, failed) => {
     const tell = (event: ProposalEvent): void => {
       if (event._tag === 'Applied') done()
-      else if (event._tag !== 'Appended' && event._tag !== 'Committed') failed(new Error(`refused: ${event._tag}`))
+      else if (event._tag === 'Indeterminate') failed(new Error('The leader was lost.'))
     }
+    // A plain function is the path that is measured. The server logs a refusal, and the run then fails as stalled.
     return () => leader.propose(command).subscribe(tell)
   })
 

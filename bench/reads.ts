@@ -19,10 +19,7 @@ const patient = { electionTimeoutMs: { min: 2_000, max: 4_000 } }
 /** Reads `total` times. Each client begins its next read when the last one is answered. */
 const readAll = (server: Raft, total: number, consistency: Consistency): Promise<void> =>
   keepUnderWay(clients, total, (done, failed) => () => {
-    server.readIndex({ consistency }).subscribe((event) => {
-      if (event._tag === 'Read') queueMicrotask(done)
-      else failed(new Error(`refused: ${event._tag}`))
-    })
+    server.readIndex({ consistency }).subscribe({ next: () => queueMicrotask(done), error: failed })
   })
 
 /**
@@ -50,7 +47,7 @@ const rates = async (storageOf: (id: string) => Storage, reads: number, commands
     atAFollower: await perSecond((n) => readAll(follower, n, 'linearizable'), reads),
     withALease: await perSecond((n) => readAll(leader, n, 'lease'), reads),
   }
-  for (const server of servers) await firstValueFrom(server.close())
+  for (const server of servers) await server.close()
   return figures
 }
 

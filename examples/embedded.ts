@@ -27,4 +27,4 @@ if (!existsSync(DATA)) {
 const stores = ids.map(startServer)
 await stores[0]!.dispatch(visits.came(1)).result() // on the disks of a majority, and applied here
 console.log(`visits: ${stores[0]!.getState().visits}`) // one more each time that you run this file
-await Promise.all(stores.map((store) => lastValueFrom(store.close())))
+await Promise.all(stores.map((store) => store.close()))

@@ -22,8 +22,10 @@ const sendNext = async (signal: AbortSignal): Promise<void> => {
 
 // `closing$` stops the ticks, and not the mail that has begun.
 const ticksUntil = (closing$: Observable<void>) => interval(10).pipe(takeUntil(closing$))
-server.whileLeading((_term, closing$, signal) => ticksUntil(closing$).pipe(exhaustMap(() => sendNext(signal)))).subscribe()
+const mailsUntil = (closing$: Observable<void>, signal: AbortSignal) =>
+  ticksUntil(closing$).pipe(exhaustMap(() => sendNext(signal).catch(console.warn)))
+server.whileLeading((_term, closing$, signal) => mailsUntil(closing$, signal)).subscribe()
 server.start()
 
 await firstValueFrom(server.value$.pipe(filter(({ ann }) => ann === 'claimed')))
-await firstValueFrom(server.close()) // It waits until Ann's mail is sent. Bob's stays open for the next leader.
+await server.close() // It waits until Ann's mail is sent. Bob's stays open for the next leader.

@@ -100,7 +100,8 @@ export const elected = ({ electionTimeoutMs, preVote, delayMs, random }: Cluster
   )
   followers.forEach(({ id }, i) => firstLost.set(id, lastIndex + followers.length - i))
   for (let entry = 1; entry < followers.length; entry++) {
-    leader.propose(new Uint8Array([entry]))
+    // Some entries are still open at the crash, which the server would log in each trial.
+    void leader.propose(new Uint8Array([entry])).catch(() => undefined)
     run(restMs)
   }
   const lengths = [leader, ...followers].map(({ id }) => states.get(id)!.log.lastIndex - lastIndex)

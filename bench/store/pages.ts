@@ -36,7 +36,7 @@ export const usPerChange = async (rows: number): Promise<number> => {
       await Promise.all([once(pages[id % users]!, 'message'), store.dispatch(bank.added(String(id))).result()])
     }
   }, 2_000)
-  await firstValueFrom(store.close())
+  await store.close()
   return Math.round(1e6 / rate)
 }
 

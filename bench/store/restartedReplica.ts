@@ -63,7 +63,7 @@ if (task === 'kill' || task === 'close') {
   // On a fast machine, more than that may come while the snapshot is written.
   console.log(commandsAfter((await firstValueFrom(store.raft.state$)).log.base.index))
 }
-if (task === 'close') await firstValueFrom(store.close())
+if (task === 'close') await store.close()
 if (task === 'worst') {
   // The replay is longest when the next snapshot of either kind begins.
   store.raft.state$.subscribe(({ snapshots }) => (snapshots.taking !== null || existsSync(join(data, 'restart.snapshot.new'))) && kill())

@@ -1,5 +1,5 @@
 import { Inject, Injectable, Logger, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common'
-import { lastValueFrom, type Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { openStore } from 'rxraft/node'
 import { type Drink, poll } from './poll.js'
 
@@ -30,6 +30,6 @@ export class PollService implements OnModuleInit, OnApplicationShutdown {
   }
 
   async onApplicationShutdown(): Promise<void> {
-    await lastValueFrom(this.store.close())
+    await this.store.close()
   }
 }

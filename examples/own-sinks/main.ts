@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { connect } from '@nats-io/transport-node'
-import { answer, scanMachine } from 'rxraft'
+import { answer, isCallError, scanMachine } from 'rxraft'
 import { openRaft } from 'rxraft/node'
 import { natsNetwork } from './natsNetwork.ts'
 import { postgresStorage } from './postgresStorage.ts'
@@ -36,7 +36,7 @@ const serve = (request: IncomingMessage, response: ServerResponse): void => {
   if (request.url === '/backup') return void pipeline(server.backup(), response).catch(console.error)
   resultOf(request).then(
     (result) => response.end(JSON.stringify(result)),
-    (error: unknown) => response.writeHead(503).end(String(error)),
+    (error: unknown) => response.writeHead(isCallError(error) && error.mayRepeat ? 503 : 500).end(String(error)),
   )
 }
 

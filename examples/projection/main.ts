@@ -14,7 +14,7 @@ for (let round = 1; round <= Number(ROUNDS); round++) {
   console.log(`round ${round}`)
 }
 const state = await store.read()
-store.close()
+await store.close()
 await projected
 
 const rows = db.prepare('SELECT id, text FROM todos').all() as { id: string; text: string }[]

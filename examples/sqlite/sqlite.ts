@@ -20,7 +20,8 @@ export interface Sql {
 const faults = { PERM: 3, BUSY: 5, NOMEM: 7, READONLY: 8, IOERR: 10, CORRUPT: 11, FULL: 13, CANTOPEN: 14, NOTADB: 26 }
 
 /** True for an error that the other servers do not get. The lowest byte of `errcode` has the kind of the error. */
-const isFault = (error: unknown): boolean => Object.values(faults).includes(((error as { errcode?: number }).errcode ?? 0) & 0xff)
+const isFault = (error: unknown): boolean =>
+  typeof error === 'object' && error !== null && 'errcode' in error && Object.values(faults).includes(Number(error.errcode) & 0xff)
 
 const commentsAndQuotes = /--.*|\/\*[^]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]/g
 

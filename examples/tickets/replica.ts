@@ -53,7 +53,7 @@ export const runReplica = async (settings: Settings, release = settings.VERSION 
   const stop = (): void => {
     if (!server.listening) return
     pages.unsubscribe()
-    server.close(() => store.close())
+    server.close(() => void store.close())
     setTimeout(() => server.closeAllConnections(), timeLimitMs + 1_000)
   }
   process.on('SIGTERM', stop).on('SIGINT', stop)

@@ -1,5 +1,5 @@
 import { render } from 'preact'
-import { connectStore, DispatchError, type DispatchEvent, offlineStorage } from 'rxraft/store'
+import { connectStore, DispatchError, isCallError, offlineStorage, type RestoredCommand } from 'rxraft/store'
 import { BehaviorSubject, combineLatest } from 'rxjs'
 import { app } from '../app.ts'
 import { box, declines } from '../box.ts'
@@ -22,13 +22,14 @@ const showTickets = (user: string): void => {
   const url = ORIGINS.map((origin) => `${origin.replace('http', 'ws')}/store`)
   const page = connectStore({ slices: app.slices, version: VERSION, url, token: tokenOf(user), offline })
 
-  const showEnd = (event: DispatchEvent): void => {
+  const showEnd = (event: RestoredCommand['event']): void => {
     if (event._tag === 'Declined') alert$.next(sentences.get(event.reason) ?? 'This was declined. Reload the page.')
     else if (event._tag !== 'Reduced') alert$.next(new DispatchError(event).message)
   }
+  const showError = (error: unknown): void => alert$.next(isCallError(error) ? error.message : String(error))
   const send = (command: ReturnType<typeof box.held | typeof box.paid | typeof box.cancelled>): void => {
     alert$.next('')
-    page.dispatch(command).subscribe(showEnd)
+    page.dispatch(command).subscribe({ next: showEnd, error: showError })
   }
   page.restored$.subscribe(({ event }) => showEnd(event)) // The commands of a page that was closed end here.
 
