@@ -10,10 +10,10 @@ import type { DispatchError } from './store/dispatch/dispatch.js'
 import type { QueryError } from './store/read/queryError.js'
 import type { ActivationError } from './store/versions/activation.js'
 
-/** A `ClientError` of `rxraft/kv`. It is declared by its structure, so that other programs load no type of that entry. */
-interface KvClientError extends Error {
-  readonly name: 'ClientError'
-  readonly reason: { readonly _tag: 'Refused' | 'Denied' | 'Unavailable' | 'Overloaded' | 'Closed' | 'Aborted' | 'Indeterminate' }
+/** An error of another entry, by its structure. So a program's compiler can name its reasons without that entry. */
+type ErrorWith<Name, Tag> = Error & {
+  readonly name: Name
+  readonly reason: Tag extends string ? { readonly _tag: Tag } : never
   readonly mayBeApplied: boolean
   readonly mayRepeat: boolean
 }
@@ -27,9 +27,9 @@ export type CallError =
   | TransferError
   | MembershipError
   | DispatchError
-  | QueryError
-  | ActivationError
-  | KvClientError
+  | ErrorWith<'QueryError', QueryError['reason']['_tag']>
+  | ErrorWith<'ActivationError', ActivationError['reason']['_tag']>
+  | ErrorWith<'ClientError', 'Refused' | 'Denied' | 'Unavailable' | 'Overloaded' | 'Closed' | 'Aborted' | 'Indeterminate'>
 
 /**
  * True for the error of a call, also from another copy of this package. Any other error is a mistake of the program.

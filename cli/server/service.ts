@@ -125,7 +125,7 @@ const shardedService = (
       takeUntil(groups.raft.stopped$),
     )
     .subscribe(() => {
-      for (const server of [groups, ...present(servers$)!]) server.raft.transferLeadership()
+      for (const server of [groups, ...present(servers$)!]) server.raft.transferLeadership().receive()
     })
   return {
     server: groups.server(0)!,

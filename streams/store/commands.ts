@@ -7,6 +7,7 @@ import { checkUser } from '../../src/store/format/users.js'
 import { hasAppliedBatch } from '../../src/store/log/replica.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { aborted, type Signal, signalIn } from '../base/abort.js'
+import { signalBytes } from '../base/calls/callHandle.js'
 import { present } from '../base/rx/present.js'
 import { warn } from '../base/warn.js'
 import type { LeaderWork } from '../raft/server/life/leaderWork.js'
@@ -35,21 +36,21 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
 export const createCommands = (
   options: TunedStore,
-  { raft, state$, code, machine, checks, work, runs, unreceived }: ReplicatedStore,
+  { raft, state$, code, machine, checks, work, runs, origin: server }: ReplicatedStore,
   execute: Execute,
   { queueWatch }: StoreWiring,
 ): Commands => {
-  const { maxPending, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
+  const { maxPending, maxPredicted, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
   const { rootReducer } = code
   const { store$ } = machine
-  const bounds = { maxPending, lingerMs, maxCommandBytes: () => maxCommandBytes }
+  const bounds = { maxPending, maxPredicted, lingerMs, maxCommandBytes: () => maxCommandBytes }
   const onAbandoned = queueWatch?.onAbandoned
   const send = sendingBoundBatches(execute, state$, store$)
   const outbox = new ServerOutbox({ ...bounds, execute: send, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
   queueWatch?.follow({ limit: 'maxPending', counts: () => ({ served: outbox.served, pending: outbox.size }) })
   raft.stopped$.subscribe((reason) => {
     outbox.stop('message' in reason ? reason.message : undefined)
-    unreceived.flush()
+    server.unreceived.stop()
   })
   const isClosing$ = new BehaviorSubject(false)
   let hasStarted = false
@@ -62,18 +63,19 @@ export const createCommands = (
     if (isOutdated(code, madeFor, store$.value)) return new Dispatched().end(refusal(outdatedProblem))
     const valid = rootReducer.validate(command, maxCommandBytes)
     if (isClosing$.value && !work.isTearingDown && present(raft.stopped$) === null) return refuse(work, signal)
-    if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched().end(tooManyBytes)
+    if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap, server.heldBytes)) return new Dispatched().end(tooManyBytes)
     // A command with an origin is not one of the work.
     if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor)
     const term = work.termOfWork()
     const binding = runs.bindingOf(signal ?? command) ?? (term === null ? undefined : { term })
     return work.track(outbox.add(valid, signal, user, madeFor, binding), binding !== undefined)
   }
-  const site = { unreceived }
   const dispatchFrom: Commands['dispatchFrom'] =
     (origin) =>
     <V, E>(command: Command, callOptions?: DispatchOptions) =>
-      begin(command, callOptions, origin).madeAt(site) as Dispatched<V, E>
+      begin(command, callOptions, origin)
+        .madeAt(server)
+        .holding(callOptions?.signal ? signalBytes : 0) as Dispatched<V, E>
   const onStart = (): void => {
     hasStarted = true
     warning?.unsubscribe()

@@ -60,6 +60,7 @@ const diskArguments = [{ id: 'n1', incarnation: '0'.repeat(32), members: [] }, r
 const objects: Readonly<Record<string, () => unknown>> = {
   'createRaft()': () => server,
   'createRaft().propose()': () => server.propose(1),
+  'createRaft().close()': () => createRaft(parts()).close(),
   'memoryNetwork()': () => memoryNetwork(),
   'createClient()': () => client,
   'createClient().txn()': () => client.txn(),

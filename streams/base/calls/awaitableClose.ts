@@ -1,20 +1,17 @@
 import { concatMap, defaultIfEmpty, firstValueFrom, map, merge, type Observable, of, type SchedulerLike, takeLast } from 'rxjs'
+import { signalIn, type WaitOptions, whenAborted } from '../abort.js'
 import { resolved } from '../time/defaultClock.js'
 import { whenTimeStandsStill } from '../time/standstill.js'
 import { Awaitable, type Call } from './awaitable.js'
-
-/** The virtual time of a test stands still, so the close cannot end now. It goes on if that time moves again. */
-export interface StillClosing {
-  readonly _tag: 'Closing'
-}
 
 /**
  * What `close()` returns. As an Observable it completes when all is closed. Awaited, it resolves then, with its last
  * value if it has one. In a test it also resolves if the virtual time stands still, so that the test does not hang.
  */
-export type Close<Reason = never> = Call<Reason, Closed<Reason> | StillClosing>
+export type Close<Reason = never> = Call<Reason, CloseResult<Reason>>
 
-type Closed<Reason> = [Reason] extends [never] ? { readonly _tag: 'Closed' } : Reason
+/** With `Closing`, the close goes on, but its signal or a standstill has ended the wait. */
+type CloseResult<Reason> = ([Reason] extends [never] ? { readonly _tag: 'Closed' } : Reason) | { readonly _tag: 'Closing' }
 
 /** A real disk goes on while the virtual time stands still, and a test may open its directory next. */
 const diskMs = 2_000
@@ -32,7 +29,7 @@ export const awaitableClose = <Reason>(
   parts: ReadonlyArray<object> = [],
 ): Close<Reason> => new AwaitableClose(closed$, resolved(scheduler), () => parts.some((part: Part) => part.isAtDisk?.() === true))
 
-class AwaitableClose<Reason> extends Awaitable<Reason, Closed<Reason> | StillClosing> implements Part {
+class AwaitableClose<Reason> extends Awaitable<Reason, CloseResult<Reason>> implements Part {
   constructor(
     private readonly closed$: Observable<Reason>,
     private readonly scheduler: SchedulerLike,
@@ -41,12 +38,12 @@ class AwaitableClose<Reason> extends Awaitable<Reason, Closed<Reason> | StillClo
     super((subscriber) => closed$.subscribe(subscriber))
   }
 
-  result(): Promise<Closed<Reason> | StillClosing> {
-    const end$ = this.closed$.pipe(takeLast(1), defaultIfEmpty({ _tag: 'Closed' })) as Observable<Closed<Reason>>
+  async result(options?: WaitOptions): Promise<CloseResult<Reason>> {
+    const aborted$ = whenAborted(signalIn(options))
+    const end$ = this.closed$.pipe(takeLast(1), defaultIfEmpty({ _tag: 'Closed' })) as Observable<CloseResult<Reason>>
     const standstill$ = whenTimeStandsStill(this.scheduler).pipe(
       concatMap(() => (this.isAtDisk() ? whenTimeStandsStill(this.scheduler, diskMs) : of(null))),
-      map((): StillClosing => ({ _tag: 'Closing' })),
     )
-    return firstValueFrom(merge(end$, standstill$))
+    return firstValueFrom(merge(end$, merge(standstill$, aborted$).pipe(map(() => ({ _tag: 'Closing' }) as const))))
   }
 }

@@ -16,11 +16,15 @@ export interface CallKind<Failure> {
 
 type AnyCall = CallHandle<unknown, unknown, Ending>
 
+/** The memory that a pipe, and a signal, add to a pending call. A pipe with `retry` takes up to twice as much. */
+const pipeBytes = 1_280
+export const signalBytes = 2_560
+
 /** All calls share one function. A closure for each would be most of a proposal's memory. */
 function subscribeProgram(this: Observable<unknown>, subscriber: Subscriber<unknown>): TeardownLogic {
   // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- only its constructor passes this on
   const call = this as AnyCall
-  return call.onSubscribe(new CallSubscriber(subscriber, call, true))
+  return call.holding(pipeBytes).onSubscribe(new CallSubscriber(subscriber, call, true))
 }
 
 /** The `onSubscribe` of a call that has a `listen` of its own. */
@@ -81,7 +85,7 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return new Observable<Event>((subscriber) => this.onSubscribe(new CallSubscriber(subscriber, this, false))).subscribe(observer)
   }
 
-  /** @internal The library reads its own calls here, where each ending is a value. It then answers for a failure. */
+  /** @internal The library reads its own calls here, where each ending is a value. Reading this field calls `receive`. */
   get progress$(): Observable<Event | Failure> {
     this.receive()
     return this.watched$
@@ -111,6 +115,15 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return this
   }
 
+  /** @internal Counts this memory against the bound on the pending calls of its origin, until the call ends. */
+  holding(bytes: number): this {
+    const { origin } = this
+    if (origin === undefined || bytes === 0) return this
+    origin.heldBytes += bytes
+    this.whenEnded(() => (origin.heldBytes -= bytes))
+    return this
+  }
+
   /** @internal Someone has the failure, or answers for it. */
   receive(): void {
     if (typeof this.receipt === 'object') this.receipt.takeBack?.()
@@ -128,12 +141,12 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return new this.kind.Error(failure, cause)
   }
 
-  /** @internal Watches the call until it ends. */
+  /** @internal Watches the call until it ends, and does not receive its failure. */
   listen(onEvent: (event: Event | Failure) => void, onError: (error: unknown) => void): void {
     this.watched$.subscribe({ next: onEvent, error: onError })
   }
 
-  /** @internal The progress for a part that does not answer for a failure. */
+  /** @internal `progress$` for a part that only looks on, and does not receive a failure. */
   get watched$(): Observable<Event | Failure> {
     return new Observable((subscriber) => this.onSubscribe(new IsolatedSubscriber(subscriber)))
   }

@@ -14,7 +14,7 @@ export const isVerdict = ({ _tag }: Ending): boolean => _tag === 'Declined' || _
 export const isInDoubt = ({ _tag }: Ending): boolean => _tag === 'Indeterminate' || _tag === 'TimedOut'
 
 /** True for the error of a call. Only those errors of this package say whether a repeat is harmless. */
-export const isOfCall = (error: unknown): boolean => {
+export const isOfCall = (error: unknown): error is { readonly reason: Ending } => {
   const { mayRepeat, constructor } = Object(error) as { readonly mayRepeat?: unknown; readonly constructor?: { readonly brand?: unknown } }
   return typeof mayRepeat === 'boolean' && String(constructor?.brand).startsWith('rxraft.')
 }

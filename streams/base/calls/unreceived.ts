@@ -7,11 +7,16 @@ import { type Ending, isInDoubt } from './endings.js'
 export interface CallOrigin {
   /** If the server has failed, that is the cause of the call's error. */
   failure?: { readonly cause: unknown } | undefined
+  /** The memory that the pipes, signals and keys of its pending calls take. */
+  heldBytes: number
   readonly unreceived: UnreceivedFailures
 }
 
-/** The origin of calls at a page, or at a sink without a server. Neither has a log of its own. */
-export const consoleOrigin = (scheduler: SchedulerLike): CallOrigin => ({ unreceived: new UnreceivedFailures(warn, scheduler) })
+/** A page, and a sink without a server, log on the console. */
+export const callOrigin = (scheduler: SchedulerLike, log = warn): CallOrigin => ({
+  heldBytes: 0,
+  unreceived: new UnreceivedFailures(log, scheduler),
+})
 
 /** The log gets one line for each reason in this time. */
 const quietMs = 10_000
@@ -30,6 +35,7 @@ export class UnreceivedFailures {
   #counts = new Map<string, number>()
   #timer: Subscription | undefined
   #quietUntil = -Infinity
+  #hasStopped = false
 
   constructor(
     private readonly warn: (message: string) => void,
@@ -42,7 +48,8 @@ export class UnreceivedFailures {
     const counts = this.#counts
     const sentence = sentenceOf(call, failure)
     counts.set(sentence, (counts.get(sentence) ?? 0) + 1)
-    this.#timer ??= outsideRequests(() => scheduler.schedule(() => this.#log(quietMs), Math.max(0, this.#quietUntil - scheduler.now())))
+    const waitMs = Math.max(0, this.#quietUntil - scheduler.now())
+    if (waitMs === 0 || !this.#hasStopped) this.#timer ??= outsideRequests(() => scheduler.schedule(() => this.#log(quietMs), waitMs))
     return () => {
       const left = counts.get(sentence)! - 1
       if (left > 0) counts.set(sentence, left)
@@ -51,8 +58,11 @@ export class UnreceivedFailures {
     }
   }
 
-  /** Logs at once. A server calls it when it stops, because its process may end next. */
-  readonly flush = (): void => this.#log(0)
+  /** Logs at once, because the process may end next. From now on, no timer keeps that process alive. */
+  stop(): void {
+    this.#hasStopped = true
+    this.#log(0)
+  }
 
   #log(forMs: number): void {
     const counts = this.#counts
@@ -73,6 +83,6 @@ export class UnreceivedFailures {
 
 const sentenceOf = (call: string, failure: Ending): string => {
   const { _tag, limit } = failure
-  const effect = isInDoubt(failure) ? 'so it may or may not take effect' : 'so it has changed nothing'
+  const effect = isInDoubt(failure) ? 'so it may or may not take effect' : 'so it was not done'
   return `A ${call} has ended as ${_tag}${limit === undefined ? '' : ` (${limit})`}, ${effect}. Nothing has received its error: await the call, or give it a catch.`
 }

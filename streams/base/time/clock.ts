@@ -241,6 +241,13 @@ export const afterRealMs = (task: () => void, ms: number): (() => void) => {
   return () => realClear(timer)
 }
 
+/** Returns a function that says whether a test has advanced its fake timers since. */
+export const watchFakeTimers = (): (() => boolean) => {
+  let hasRung = false
+  setTimeout(() => (hasRung = true), 1)
+  return () => hasRung
+}
+
 /** The time of this machine. It does not go back when fake timers, which count from 0, come or go. */
 const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks' | 'afterFakes'> => {
   let lastTimer: object = {}

@@ -1,5 +1,5 @@
 import { concatMap, defer, EMPTY, from, Observable, repeat, type SchedulerLike, take } from 'rxjs'
-import { afterRealMs } from './clock.js'
+import { afterRealMs, watchFakeTimers } from './clock.js'
 import { runsOnFakeTimers } from './defaultClock.js'
 
 /** A test that awaits other things between two steps of its virtual time has this much real time for them. */
@@ -14,9 +14,11 @@ export const whenTimeStandsStill = (scheduler: SchedulerLike, forMs = standstill
   if ('wallNow' in scheduler && !runsOnFakeTimers(scheduler)) return EMPTY
   const look$ = defer(() => {
     const before = scheduler.now()
+    // The mock timers of Node leave the monotonic time alone, so only one of those timers can tell.
+    const hasMoved = runsOnFakeTimers(scheduler) ? watchFakeTimers() : (): boolean => scheduler.now() !== before
     return new Observable((subscriber) =>
       afterRealMs(() => {
-        if (scheduler.now() === before) subscriber.next(null)
+        if (!hasMoved()) subscriber.next(null)
         subscriber.complete()
       }, forMs),
     )

@@ -3,7 +3,7 @@ import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { checkNames } from '../../../src/options/names.js'
-import { type CallOrigin, consoleOrigin } from '../../base/calls/unreceived.js'
+import { type CallOrigin, callOrigin } from '../../base/calls/unreceived.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { present } from '../../base/rx/present.js'
@@ -47,7 +47,7 @@ const maxChanges = 16
 export const membership = (options: MembershipOptions): MembershipSink => {
   checkNames(options, ['scheduler', 'catchUpTimeoutMs', 'origin'])
   const operators = new Operators(options)
-  const { origin = consoleOrigin(options.scheduler) } = options
+  const { origin = callOrigin(options.scheduler) } = options
   return { sink: operators.sink, changeMembership: (request) => operators.changeMembership(request).madeAt(origin) }
 }
 

@@ -22,12 +22,7 @@ export type ProposalEvent<R = unknown> =
   | { readonly _tag: 'Appended'; readonly index: LogIndex; readonly term: Term }
   | { readonly _tag: 'Committed'; readonly index: LogIndex }
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
-  | Indeterminate
-
-interface Indeterminate {
-  readonly _tag: 'Indeterminate'
-  readonly index: LogIndex | null
-}
+  | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /**
  * Why a proposal has no result:
@@ -39,7 +34,7 @@ interface Indeterminate {
 export type ProposalErrorReason = ProposalFailure | Aborted
 
 /** The early ends of a proposal that has begun. */
-export type ProposalFailure = Refusal | Stopped | Indeterminate
+export type ProposalFailure = Refusal | Stopped | Extract<ProposalEvent, { readonly _tag: 'Indeterminate' }>
 
 /** The events of a proposal, with its refusals. */
 export type ProposalProgress<R = unknown> = ProposalEvent<R> | ProposalFailure

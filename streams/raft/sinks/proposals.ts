@@ -6,7 +6,7 @@ import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { byteArray } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
-import { type CallOrigin, consoleOrigin } from '../../base/calls/unreceived.js'
+import { type CallOrigin, callOrigin } from '../../base/calls/unreceived.js'
 import { endTimeSlice } from '../../base/time/clock.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
@@ -131,7 +131,7 @@ export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => 
     'room',
   ])
   const clients = new Clients(options)
-  const { origin = consoleOrigin(options.scheduler) } = options
+  const { origin = callOrigin(options.scheduler) } = options
   return { sink: clients.sink, propose: (command) => clients.propose(command).madeAt(origin), counts: () => clients.counts() }
 }
 
@@ -193,9 +193,9 @@ class Clients<R> {
 
   propose(command: Uint8Array): Proposal<R> {
     byteArray('command', command)
-    const { maxCommandBytes, maxProposals, room = defaultRoom } = this.options
+    const { maxCommandBytes, maxProposals, room = defaultRoom, origin } = this.options
     const proposal = new Proposal<R>(command)
-    const isFull = this.#pending >= maxProposals || this.#bytes >= room
+    const isFull = this.#pending >= maxProposals || this.#bytes + (origin?.heldBytes ?? 0) >= room
     this.#pending++
     this.#bytes += proposalBytes + command.length
     if (this.#out === null) this.#end(proposal, { _tag: 'NotLeader', leader: null })

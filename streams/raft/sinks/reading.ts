@@ -26,12 +26,6 @@ type ReadFailure = ReadRefusal | Stopped
 /** How a read has ended, with its refusals. */
 export type ReadEnding<A> = ReadEvent<A> | ReadFailure
 
-/** A page that was closed has its own sentence. */
-interface PageRefusal {
-  readonly _tag: 'Stopped'
-  readonly message: string
-}
-
 /** The error of a read. `reason` says why nothing was read. After `Stopped`, this server never answers another one. */
 export class ReadError extends BrandedError {
   /** @internal */
@@ -43,7 +37,8 @@ export class ReadError extends BrandedError {
   readonly mayRepeat = true
 
   constructor(
-    readonly reason: ReadRefusal | Stopped | Aborted | PageRefusal,
+    /** A page that was closed has its own `message`. */
+    readonly reason: ReadRefusal | Stopped | Aborted | { readonly _tag: 'Stopped'; readonly message: string },
     options?: { readonly cause?: unknown },
   ) {
     super(sentence(reason), options)

@@ -74,7 +74,7 @@ export type DispatchFailure<E = unknown> =
    */
   | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
   /** It was dispatched at a leader that ran `whileLeading` or a `singleton`, and that leader's term has ended first. */
-  | { readonly _tag: 'NotLeader' }
+  | { readonly _tag: 'NotLeader'; readonly leader?: undefined }
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted

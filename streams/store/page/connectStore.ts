@@ -14,7 +14,7 @@ import {
 } from 'rxjs'
 import { onlySignal, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { awaitableClose, type Close } from '../../base/calls/awaitableClose.js'
-import { consoleOrigin } from '../../base/calls/unreceived.js'
+import { callOrigin } from '../../base/calls/unreceived.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -110,7 +110,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const page$ = new BehaviorSubject<PageState>(loadingState(rootReducer.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
   const page = { page$, rootReducer, scheduler, builtFor }
-  const origin = consoleOrigin(scheduler)
+  const origin = callOrigin(scheduler)
   const isStoring = offline !== undefined
   const queries = remote?.attach({ ...page, stopped$, isStoring })
   const onOtherUser = (user: string | null, message?: string): void => {
@@ -122,7 +122,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     stopped$.complete()
     const closing = journal?.close()
     outbox.stop(closed.reason)
-    origin.unreceived.flush()
+    origin.unreceived.stop()
     await closing
   }
   const persistBatch = (batch: Batch<PendingCommand>): Observable<unknown> => journal?.store(batch) ?? of(null)

@@ -52,6 +52,14 @@ describe('`await close()`', () => {
     for (const server of servers) server.kill()
   })
 
+  it('resolves if the fakes come after the start, and leave the monotonic time alone, as those of Node do', async () => {
+    const servers = onDefaultClock()
+    const leader = await firstValueFrom(leaderAmong(servers))
+    jest.useFakeTimers({ doNotFake: ['performance', 'hrtime'] })
+    expect(await leader.close()).toEqual({ _tag: 'Closing' })
+    for (const server of servers) server.kill()
+  })
+
   it('waits for a real disk under fake timers, and a later failure still reaches the option `log`', async () => {
     const data = mkdtempSync(join(tmpdir(), 'rxraft-close-'))
     const messages: string[] = []
@@ -63,6 +71,13 @@ describe('`await close()`', () => {
     await jest.advanceTimersByTimeAsync(10)
     expect(messages.at(-1)).toMatch('A dispatch has ended as Stopped')
     rmSync(data, { recursive: true })
+  })
+
+  it('ends its wait at a signal', async () => {
+    const servers = onDefaultClock()
+    const leader = await firstValueFrom(leaderAmong(servers))
+    expect(await leader.close().result({ signal: AbortSignal.abort() })).toEqual({ _tag: 'Closing' })
+    for (const server of servers) server.kill()
   })
 
   it('resolves at a page', async () => {

@@ -125,7 +125,22 @@ describe('a failure that nothing has received', () => {
     let logged: string[] = []
     follower.stopped$.subscribe(() => (logged = [...lines]))
     follower.kill()
-    expect(logged).toEqual([expect.stringMatching(/A dispatch has ended as Stopped, so it has changed nothing.*3 such calls/)])
+    expect(logged).toEqual([expect.stringMatching(/A dispatch has ended as Stopped, so it was not done.*3 such calls/)])
+  })
+
+  it('keeps no process alive after the stop, and is still counted in a later line', () => {
+    const { follower, scheduler, run } = storeCluster()
+    follower.kill()
+    const schedule = jest.spyOn(scheduler, 'schedule')
+    for (const pauseMs of [20, 20, 20]) {
+      follower.dispatch(sum.added(1))
+      scheduler.runUntil(scheduler.now() + pauseMs)
+    }
+    expect([lines.length, schedule.mock.calls.filter(([, delayMs = 0]) => delayMs > 9_000)]).toEqual([1, []])
+    run(10_000)
+    follower.dispatch(sum.added(1))
+    run(1)
+    expect(lines[1]).toContain('(3 such calls)')
   })
 
   it('is logged if its subscriber has left', () => {
@@ -212,6 +227,42 @@ describe('a loop of 100,000 small commands', () => {
     for (let i = 0; i < count; i++) server.propose(1)
     run(10_000)
     expect([last(server.value$), lines]).toEqual([count, []])
+  })
+})
+
+describe('the bound on pending commands', () => {
+  const accepted = (watchOf: (call: AnyCall) => unknown, options = (): object => ({})) => {
+    const { follower, run } = storeCluster({ maxStateBytes: 1 << 20 })
+    const count = (): number => {
+      const before = follower.getState().sum
+      for (let i = 0; i < 12_000; i++) watchOf(follower.dispatch(sum.added(1), options()))
+      run(2_000)
+      return follower.getState().sum - before
+    }
+    const first = count()
+    expect(count()).toBe(first)
+    return first
+  }
+
+  it('charges for a pipe and for a signal, until the command has ended', () => {
+    const bare = accepted(() => undefined)
+    expect(bare).toBeGreaterThan(10_000)
+    expect(accepted(watch)).toBeLessThan(bare / 2)
+    expect(accepted(Boolean, () => ({ signal: new AbortController().signal }))).toBeLessThan(bare / 4)
+  })
+
+  it('lets many aborts share one prediction of the optimistic state, which shows 1,000 commands', () => {
+    const { follower, cutOff, run } = storeCluster()
+    cutOff(follower)
+    const { values } = record(follower.optimistic$)
+    const controller = new AbortController()
+    for (let i = 0; i < 5_000; i++) follower.dispatch(sum.added(1), { signal: controller.signal })
+    expect(values.at(-1)).toEqual({ sum: 1_000 })
+    const before = values.length
+    controller.abort()
+    run(1)
+    expect(values.at(-1)).toEqual({ sum: 0 })
+    expect(values.length - before).toBeLessThan(20)
   })
 })
 

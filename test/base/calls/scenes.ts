@@ -43,7 +43,7 @@ export const scanCluster = (options: Parameters<typeof plainCluster>[0] = {}) =>
     ({ role$ }) => last(role$),
   )
 
-export const storeCluster = (options: { readonly maxPending?: number } = {}) =>
+export const storeCluster = (options: { readonly maxStateBytes?: number } = {}) =>
   clusterOf(
     (parts) => createStore({ ...parts, slices: { sum }, ...options }),
     ({ raft }) => last(raft.role$),

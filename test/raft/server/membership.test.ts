@@ -11,6 +11,7 @@ import { memoryStorage, type MemoryStorage } from '../../../streams/raft/storage
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { seededRandom } from '../../virtualTime.js'
+import { progressOf } from '../../progress.js'
 
 const disk = (digit: number): string => String(digit).repeat(32)
 
@@ -57,7 +58,7 @@ const joining = (digit: number): MemoryStorage => memoryStorage(noMembers, { inc
 /** The stages, each in a word. Several `CatchingUp` in a row appear once. */
 const reported = (progress: Observable<MembershipStage>): ReadonlyArray<string> => {
   const words: string[] = []
-  progress.subscribe({
+  progressOf(progress).subscribe({
     next: (stage) => {
       const word =
         stage._tag === 'Committed' || stage._tag === 'Joint' ? `${stage._tag} ${printConfiguration(stage.configuration)}` : stage._tag

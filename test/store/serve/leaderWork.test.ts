@@ -25,7 +25,10 @@ describe('a leader that runs work', () => {
     await until(other.store.raft.leader$, (leader) => leader !== null && leader !== store.id)
     cluster.network.heal()
 
-    expect(await Promise.all([firstValueFrom(own), firstValueFrom(ofPage)])).toMatchObject([{ _tag: 'NotLeader' }, { _tag: 'Reduced' }])
+    expect(await Promise.all([firstValueFrom(own.progress$), firstValueFrom(ofPage)])).toMatchObject([
+      { _tag: 'NotLeader' },
+      { _tag: 'Reduced' },
+    ])
     expect(await store.read((state) => state.counter)).toBe(10)
   }, 30_000)
 })

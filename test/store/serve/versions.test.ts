@@ -58,7 +58,7 @@ describe('a page that names its version', () => {
       { fit: 'Early', version: 1, phase: 'Loading' },
       { till: { cents: 0 } },
     ])
-    expect(await firstValueFrom(page.dispatch(till.paid(500)))).toEqual({ _tag: 'NotInForce', since: 2 })
+    expect(await firstValueFrom(page.dispatch(till.paid(500)).progress$)).toEqual({ _tag: 'NotInForce', since: 2 })
     await store.activate()
     await until(page.version$, (version) => version === 2)
     await page.dispatch(till.paid(500)).result()

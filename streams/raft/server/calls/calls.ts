@@ -3,7 +3,7 @@ import { escapeMark } from '../../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import { type Aborted, onlySignal, type Signal, signalIn, type WaitOptions } from '../../../base/abort.js'
 import { outsideRequests } from '../../../base/asyncContext.js'
-import type { CallHandle, CallKind } from '../../../base/calls/callHandle.js'
+import { type CallHandle, type CallKind, signalBytes } from '../../../base/calls/callHandle.js'
 import type { Ending } from '../../../base/calls/endings.js'
 import { byteArray, fn, oneOf, optional } from '../../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../../sinks/membershipProgress.js'
@@ -51,7 +51,7 @@ export const callsOf = <C, R>(
   ): unknown => {
     const watch = (kind as unknown) === proposalKind ? queueWatch : undefined
     const handle = signal === undefined ? begin() : new Abortable(signal, kind, begin, watch && abandoning(watch, scheduler))
-    return handle.madeAt(origin)
+    return handle.madeAt(origin).holding(signal === undefined ? 0 : signalBytes)
   }
   const asStopped = <Progress extends MembershipStory | LeadershipTransfer>(progress: Progress): Progress => {
     work.refuse(() => progress.tell(stopped))
@@ -84,7 +84,7 @@ export const callsOf = <C, R>(
       if (scan === undefined || key === undefined)
         return call(signal, proposalKind, () => work.track(propose(scan?.commandOf(command, bytes) ?? escapeMark(bytes))))
       const keyed = { key, fingerprint: how?.fingerprint, value: command, bytes, signal }
-      return call(signal, proposalKind, () => work.track(scan.proposeOnce(keyed, propose)))
+      return call(signal, proposalKind, () => work.track(scan.proposeOnce(keyed, propose).madeAt(origin).holding(keyBytes)))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),
@@ -106,6 +106,9 @@ export const callsOf = <C, R>(
     },
   } as Calls<R, C>
 }
+
+/** The memory that an idempotency key adds to a pending proposal. */
+const keyBytes = 1_280
 
 const started = (event$: Observable<TransferProgress>): LeadershipTransfer => {
   const transfer = new LeadershipTransfer()

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { checkedStep } from '../../../../src/raft/invariants.js'
-import { type CallOrigin, UnreceivedFailures } from '../../../base/calls/unreceived.js'
+import { type CallOrigin, callOrigin } from '../../../base/calls/unreceived.js'
 import { clockOf, defaultClock } from '../../../base/time/defaultClock.js'
 import type { SnapshotOptions } from '../../sinks/snapshotPolicy.js'
 import { bytes, type Codec } from '../../wire/codec.js'
@@ -47,7 +47,7 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     conditions: wiring.conditions ?? new Conditions(),
     warn,
     observed,
-    origin: { unreceived: wiring.unreceived ?? new UnreceivedFailures(warn, scheduler) },
+    origin: wiring.origin ?? callOrigin(scheduler, warn),
     state$: observed.state$,
     server: () => observed.state$.current,
   }

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import type { Fitness } from '../../../../src/raft/successors.js'
 import type { Signal } from '../../../base/abort.js'
-import type { UnreceivedFailures } from '../../../base/calls/unreceived.js'
+import type { CallOrigin } from '../../../base/calls/unreceived.js'
 import type { Protocol } from '../../loop/router.js'
 import type { Sink } from '../../loop/sink.js'
 import type { Rejected } from '../../network/network.js'
@@ -54,7 +54,7 @@ export interface Wiring extends SharedWiring {
   /** A scan or a store makes it before its server, because its own parts need it. */
   readonly work?: LeaderWork
   /** A store makes it, because its commands report there too. */
-  readonly unreceived?: UnreceivedFailures
+  readonly origin?: CallOrigin
   /** A scan or a store makes it, in order to grant graces. Default: the server waits only for slow votes. */
   readonly electionWaiting?: ElectionWaiting
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */

@@ -130,7 +130,7 @@ export class Lifecycle {
     const { apply$, restore$ } = this.options.applied
     for (const stream$ of [state$, apply$, restore$, rejected$, inspect$]) stream$.complete()
     work.end()
-    this.options.origin.unreceived.flush()
+    this.options.origin.unreceived.stop()
     this.stopped$.next(Object.freeze(reason))
     completeSafely(this.stopped$)
   }

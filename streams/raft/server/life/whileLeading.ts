@@ -85,8 +85,11 @@ export const whenCurrent = ({ state$, inspect$, hasApplied = (index) => state$.v
     )
   })
 
+const endsWithLead = (error: unknown): boolean =>
+  isOfCall(error) && ['NotLeader', 'Transferring', 'Stopped', 'Aborted'].includes(error.reason._tag)
+
 /**
- * A server refuses the calls of its work a moment before it ends that work. So the error of a call waits for the next
+ * A server refuses the calls of its work a moment before it ends that work. So such an error waits for the next
  * turn, as a rejection does, and counts only if the work still runs then.
  */
 const workOf =
@@ -95,7 +98,7 @@ const workOf =
     defer(() => (isObservable(work) ? work : work(...given))).pipe(
       catchError((error: unknown) => {
         const error$ = throwError(() => error)
-        return isOfCall(error) ? timer(0, scheduler).pipe(concatMap(() => error$)) : error$
+        return endsWithLead(error) ? timer(0, scheduler).pipe(concatMap(() => error$)) : error$
       }),
       within(context),
     )

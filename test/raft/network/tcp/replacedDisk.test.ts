@@ -90,7 +90,7 @@ describe('a server that lost its disk', () => {
     )
 
     const changed = async (change: Parameters<Raft<string, undefined>['changeMembership']>[0]) =>
-      lastValueFrom((await leader()).changeMembership(change))
+      lastValueFrom((await leader()).changeMembership(change).progress$)
     await changed({ remove: ['n3'], add: [{ id: 'n3', incarnation: empty }] })
     await changed({ promote: ['n3'] })
     expect(await firstValueFrom(n3.applied$.pipe(take(1)))).toBe('before')
