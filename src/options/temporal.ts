@@ -7,13 +7,14 @@ export const isTemporal = (value: unknown): value is { readonly toJSON: () => st
 /** A `Duration` of 1,500 milliseconds has the same text as one of 1.5 seconds, but other values in these fields. */
 const blurredFields = ['seconds', 'milliseconds', 'microseconds']
 
+/** Each of two values of `Temporal` with the same text can stand for the other. Undefined for any other value. */
+export const temporalText = (value: unknown): string | undefined =>
+  isTemporal(value)
+    ? [classOf(value), value.toJSON(), ...blurredFields.map((field): unknown => Reflect.get(value, field))].join()
+    : undefined
+
 /** True for two values of `Temporal` of which each can stand for the other, because neither can change. */
-export const isSameTemporal = (a: unknown, b: unknown): boolean =>
-  isTemporal(a) &&
-  isTemporal(b) &&
-  classOf(a) === classOf(b) &&
-  a.toJSON() === b.toJSON() &&
-  blurredFields.every((field) => Reflect.get(a, field) === Reflect.get(b, field))
+export const isSameTemporal = (a: unknown, b: unknown): boolean => isTemporal(a) && temporalText(a) === temporalText(b)
 
 /** For a message that refuses a value of `Temporal`: what to write in its place. Empty for any other value. */
 export const temporalAdvice = (value: unknown): string => {

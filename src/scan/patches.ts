@@ -2,23 +2,24 @@ import { either } from 'fp-ts'
 import type { Patch } from 'immer'
 import { diff } from '../store/values/diff.js'
 import type { Code } from './code.js'
+import { comparables } from './comparable.js'
 import { partAt } from '../records.js'
 import { isStoredAsItIs, type Replica } from './replica.js'
 import { quickGaps } from './sharing.js'
-import { isShortJson } from './shortJson.js'
 
-/**
- * The change between two states, for readers. Undefined if the codec refuses either. A diff would see no change inside
- * a `Map` or a `Date`, so such a state is one patch of the root.
- */
+/** The change between two states, for readers. Undefined if the codec refuses either. */
 export const patchesBetween = ({ isJson }: Pick<Code, 'isJson'>, before: Replica, after: Replica): ReadonlyArray<Patch> | undefined => {
   if (either.isLeft(before.value) || either.isLeft(after.value)) return undefined
   const previous = before.value.right
   const state = after.value.right
   if (Object.is(previous, state)) return []
-  const canDiff =
-    isJson || [before, after].every((replica) => isStoredAsItIs(replica) || isShortJson(either.toUnion(replica.value), Infinity))
-  return canDiff ? forImmer(diff(previous, state, [], quickGaps), state) : [{ op: 'replace', path: [], value: state }]
+  if (isJson || (isStoredAsItIs(before) && isStoredAsItIs(after))) return forImmer(diff(previous, state, [], quickGaps), state)
+  const comparable = comparables()
+  const patches = diff(comparable(previous), comparable(state), [], quickGaps)
+  return forImmer(
+    patches.map((patch) => (patch.op === 'remove' ? patch : { ...patch, value: patch.path.reduce(partAt, state) })),
+    state,
+  )
 }
 
 /** Immer takes a patch of the field `__proto__` for a change of the prototype. So its object is replaced. */
