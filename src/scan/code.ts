@@ -66,6 +66,9 @@ export class InvalidState extends TypeError {
   override readonly name = 'InvalidState'
 }
 
+/** The reducer has given `answer` or `decline` a value that is not JSON. */
+export class InvalidReply extends TypeError {}
+
 /** `reduce` throws this if the reducer returns `decline(reason)`. */
 export class Declination extends Error {
   override readonly name = 'Declination'

@@ -1,5 +1,5 @@
-import { type Failure, wordsOf } from '../../../src/scan/code.js'
-import { unlessThrown } from '../../../src/thrown.js'
+import { type Failure, InvalidReply, InvalidState, wordsOf } from '../../../src/scan/code.js'
+import { isInstance, unlessThrown } from '../../../src/thrown.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 
 /** An error may quote the whole state. */
@@ -8,7 +8,8 @@ const maxNameLength = 100
 
 /** A thrown value as the log keeps it. */
 export const failureOf = (thrown: unknown): Failure => {
-  const place = placeOf(thrown)
+  // These two are thrown after the reducer has returned, so no frame is in the user's code.
+  const place = isInstance(thrown, InvalidState) || isInstance(thrown, InvalidReply) ? undefined : placeOf(thrown)
   const line = { text: describeThrown(thrown), place: place && describeThrown(place) }
   const implied = wordsOf(line)
   const name = textIn(thrown, 'name')?.slice(0, maxNameLength) ?? 'Error'

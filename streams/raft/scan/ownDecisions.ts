@@ -19,10 +19,13 @@ interface Decision<S> {
  */
 export class OwnDecisions<S> {
   private readonly kept = new WeakMap<Uint8Array, Decision<S> & { readonly reducedMs: number }>()
+  /** The own entries whose command has failed. Unlike a decision, each one is kept for as long as its entry. */
+  readonly failed = new WeakSet<Uint8Array>()
   private reducedMs = 0
   private appliedMs = 0
 
   keep(entry: Uint8Array, decision: Decision<S>): void {
+    if (decision.followed.verdict.threw !== undefined) this.failed.add(entry)
     if (this.reducedMs - this.appliedMs >= maxKeptMs) return
     this.reducedMs += decision.tookMs
     this.kept.set(entry, { ...decision, reducedMs: this.reducedMs })

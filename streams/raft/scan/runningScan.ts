@@ -17,10 +17,9 @@ import { inTimeSlices } from '../stateMachine/inTimeSlices.js'
 import { type Applied, type ApplyMsg, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
 import type { Snapshot } from '../storage/storage.js'
 import { History } from './history.js'
+import { NewErrors } from './newErrors.js'
 import { type Outcome, outcomeOf } from './outcome.js'
 import { OwnDecisions } from './ownDecisions.js'
-
-const maxLoggedErrors = 16
 
 /** An applied entry, for the simulator. A server with a judge computes every outcome, so that all can be compared. */
 export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
@@ -63,7 +62,7 @@ export class RunningScan<S = unknown> {
   /** `changes()` cannot read these two from the entries. Each start applies the whole log, and so fills them again. */
   private readonly failedEntries = new WeakSet<Uint8Array>()
   private readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
-  private readonly loggedPlaces = new Set<string | undefined>()
+  private readonly newErrors = new NewErrors()
   private readonly now: () => number
   private history: History | null = null
 
@@ -163,7 +162,7 @@ export class RunningScan<S = unknown> {
     if (this.applied$.observed) this.applied$.next({ index, term, entry, before, followed })
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
-    if (verdict.threw !== undefined && hasCommand(entry)) this.logError(verdict.threw)
+    if (verdict.threw !== undefined && hasCommand(entry) && this.decisions.failed.has(entry)) this.logError(verdict.threw)
     if (either.isLeft(before.value) || either.isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
     const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
     this.judge?.({ index, before, replica, verdict, outcome })
@@ -191,11 +190,10 @@ export class RunningScan<S = unknown> {
       )
   }
 
-  /** A reducer may throw to refuse commands all day, so only the first error from each place is logged. */
+  /** Only the leader that has run the reducer logs its error. So no replay reports a bug that is mended. */
   private logError(failure: Failure): void {
     const { text, place } = failure
-    if (this.loggedPlaces.size >= maxLoggedErrors || this.loggedPlaces.has(place)) return
-    this.loggedPlaces.add(place)
+    if (!this.newErrors.isNew(failure)) return
     const error = place === undefined ? text : `${text.replace(/\.$/, '')}, ${place}`
     this.code.warnOnce(
       `${culpritOf(failure)}, so the command at index ${this.index} has changed nothing: ${error}. Repeats are not logged.`,

@@ -82,7 +82,29 @@ describe('a server with a scanMachine', () => {
     await expect(proposals[1]!.result()).rejects.toThrow(ReducerError)
     await expect(proposals[1]!.result()).rejects.toMatchObject({ cause: new RangeError('ann is overdrawn'), mayBeApplied: false })
     expect(await proposals[3]!.result()).toEqual({ ann: 6 })
-    expect(warnings.filter((text) => text.includes('n2'))).toEqual([expect.stringContaining('RangeError: ann is overdrawn, at')])
+    expect(warnings.filter((text) => text.includes('The reducer threw'))).toEqual([
+      expect.stringContaining('RangeError: ann is overdrawn, at'),
+    ])
+  })
+
+  it('logs each kind of refused state, also after many of one kind, and no error again at a replay', () => {
+    const tenants = scanMachine(
+      (state: { limits: Record<string, unknown>; since?: unknown }, name: string) => {
+        if (name === 'pause') state.since = new Date(0)
+        else state.limits[name] = NaN
+      },
+      { limits: {} },
+    )
+    const { servers, leader, start, run } = started(tenants, { everyEntries: 10_000 })
+    const names = Array.from({ length: 300 }, (_, i) => String.fromCharCode(0x4e00 + i))
+    for (const name of [...names, 'pause']) leader.propose(name).catch(String)
+    run(1_000)
+    expect(warnings.map((text) => /state\.\w+/.exec(text)?.[0])).toEqual([...Array<string>(4).fill('state.limits'), 'state.since'])
+    warnings = []
+    for (const server of servers) server.kill()
+    for (const { id } of servers) start(id)
+    run(3_000)
+    expect(warnings).toEqual([])
   })
 
   it('answers with what `result` selects', async () => {
@@ -111,9 +133,11 @@ describe('a server with a scanMachine', () => {
     const { network, disks } = cluster()
     const parts = { id: 'n1', network: network.join('n1'), storage: disks.get('n1')!, stateMachine: sum }
     // @ts-expect-error The reducer takes numbers.
-    createRaft({ ...parts, codec: json() }).propose('1')
+    createRaft({ ...parts, codec: json() })
+      .propose('1')
+      .receive()
     // @ts-expect-error The same with the default codec.
-    createRaft(parts).propose('1')
+    createRaft(parts).propose('1').receive()
     const parsing = createRaft({ ...parts, codec: json(z.string().regex(/^\d+$/).transform(Number)) })
     expect(() => parsing.propose('one')).toThrow(TypeError)
   })
