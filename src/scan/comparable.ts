@@ -30,7 +30,7 @@ const contentOf = (value: unknown, comparable: (part: unknown) => unknown): unkn
     return changed.length === 0 ? value : Object.defineProperties(unfrozenCopy(value), Object.fromEntries(changed))
   }
   const name = classOf(value)
-  if (name === 'Date') return `${mark}Date ${(value as Date).getTime()}`
+  if (name === 'Date') return `${mark}Date ${Number(value)}`
   if (name === 'Map' || name === 'Set') return `${mark}${name} ${JSON.stringify([...(value as Iterable<unknown>)].map(comparable))}`
   const text = temporalText(value)
   return text === undefined ? undefined : mark + text

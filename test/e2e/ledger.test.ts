@@ -33,6 +33,7 @@ it('the programs of docs/scan.md print what their comments say', () => {
   const printed = programsOf('docs/scan.md').map(printedBy)
   expect(printed).toEqual([
     '40\noverdrawn',
+    '', // The recipe for fp-ts only defines functions.
     '500 500',
     'eve has outbid ann',
     '{ ann: { cents: 5 } }',

@@ -85,7 +85,7 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return new Observable<Event>((subscriber) => this.onSubscribe(new CallSubscriber(subscriber, this, false))).subscribe(observer)
   }
 
-  /** @internal The library reads its own calls here, where each ending is a value. Reading this field calls `receive`. */
+  /** @internal The library reads its own calls here, where each ending is a value. This getter calls `receive`. */
   get progress$(): Observable<Event | Failure> {
     this.receive()
     return this.watched$

@@ -237,7 +237,8 @@ const fakesPollMs = 20
 
 /** Runs `task` after this much real time, also under fake timers. Without a real timer, it runs at once. */
 export const afterRealMs = (task: () => void, ms: number): (() => void) => {
-  const timer = realTimeout === null ? task() : realTimeout(task, ms)
+  if (realTimeout === null) task()
+  const timer = realTimeout?.(task, ms)
   return () => realClear(timer)
 }
 

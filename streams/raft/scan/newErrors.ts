@@ -21,7 +21,7 @@ export class NewErrors {
   }
 }
 
-/** The refusal of a state or a reply without its numbers and the inner steps of its path. All other texts are one kind. */
+/** The refusal of a state or a reply, without numbers and the inner steps of its path. Other texts are one kind. */
 const kindOf = (text: string): string =>
   /^(InvalidState|TypeError): /.test(text)
     ? text

@@ -31,6 +31,7 @@ export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Membe
   },
   // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
   propose: (command: C, how?: WaitOptions & { readonly idempotencyKey?: unknown }) =>
+    // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- each call of a server is one
     new ScanProposal(raft.propose(command, how) as PlainProposal<unknown>, how?.idempotencyKey !== undefined),
   snapshot: () => {
     throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')

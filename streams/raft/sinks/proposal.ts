@@ -120,6 +120,7 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
     error?: ((error: unknown) => void) | null,
     complete?: (() => void) | null,
   ): Subscription {
+    // eslint-disable-next-line rxjs-x/prefer-observer -- RxJS prescribes this signature
     if (typeof first !== 'function' || error || complete) return super.subscribe(first, error, complete)
     return this.watchApart((event) => this.isRefusal(event) || first(event))
   }

@@ -145,7 +145,6 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const reader = createStateReader({ ...page, store$: queries?.page$ ?? page$, received$: page$, stopped$, outbox })
   const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
-  const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
   ready$
     .pipe(
       concatMap(() => merge(connection.run$, outbox.run$)),
@@ -158,7 +157,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     ...linearizableReads({ readIndex, state: reader.getState, scheduler, maxReads }),
     ...(queries?.createApi(reader, outbox) ?? withoutQueries),
     connection$: untilStopped(connection$, stopped$),
-    connection: externalStore(connection$, () => connection$.value, initialConnection),
+    connection: externalStore<Connection>(connection$, () => connection$.value, { _tag: 'Connecting', url: tuned.urls[0]! }),
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),

@@ -21,7 +21,7 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
   switch (what.split(' ')[0]) {
     case 'propose': {
       const command = program.commandOf(sign)
-      const proposal = running.propose(command, program.optionsOf?.(command)) as Proposal
+      const proposal = running.propose(command, program.optionsOf?.(command)) as unknown as Pick<Proposal, 'progress$'>
       proposal.progress$.subscribe((event: ProposalProgress | Aborted | Threw | Declined<unknown> | AppliedEarlier) => {
         if (event._tag === 'Applied') program.answered(event.result)
         else if (event._tag === 'AppliedEarlier') answer('=')

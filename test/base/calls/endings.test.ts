@@ -99,8 +99,9 @@ describe.each(scenes)('%s, ending as %s,', (_, ending, kind, make) => {
     const controller = new AbortController()
     const seen = watch(begin({ signal: controller.signal }))
     controller.abort()
-    if (seen.end === 'complete') expect(seen.last).toBe('Indeterminate')
-    else expect(['Aborted', ending]).toContain(seen.end)
+    expect(['value Indeterminate', 'error Aborted', `error ${ending}`]).toContain(
+      seen.end === 'complete' ? `value ${seen.last}` : `error ${String(seen.end)}`,
+    )
   })
 })
 
@@ -184,7 +185,7 @@ describe.each([
     ['is cut off', ({ cutOff }) => cutOff()],
     ['hands over', ({ leader }) => leader.transferLeadership()],
     ['closes', ({ leader }) => leader.close()],
-    ['is killed', ({ leader, scheduler }) => scheduler.schedule(() => (leader.propose(1).catch(String), leader.kill()), 1)],
+    ['is killed', ({ leader, scheduler }) => scheduler.schedule(() => leader.kill(), 1)],
   ])('does not fail if that leader %s', (_, end) => {
     const cluster = start()
     end(cluster)

@@ -81,7 +81,9 @@ export type VirtualCluster = ReturnType<typeof virtualCluster>
 /** The present value of a stream that replays; undefined if there is none. */
 export const last = <T>(stream$: Observable<T>): T | undefined => {
   let value: T | undefined
-  progressOf(stream$).subscribe((next) => (value = next)).unsubscribe()
+  progressOf(stream$)
+    .subscribe((next) => (value = next))
+    .unsubscribe()
   return value
 }
 

@@ -125,7 +125,11 @@ export const leading = (servers: ReadonlyArray<Server>): Server => {
 /** Everything that a stream emits from now on, then `|` if it completes or `#` if it fails. */
 export const seen = <T, S = T>(stream$: Observable<T>, print: (value: T) => S = (value) => value as unknown as S): (S | '|' | '#')[] => {
   const values: (S | '|' | '#')[] = []
-  progressOf(stream$).subscribe({ next: (value) => values.push(print(value)), error: () => values.push('#'), complete: () => values.push('|') })
+  progressOf(stream$).subscribe({
+    next: (value) => values.push(print(value)),
+    error: () => values.push('#'),
+    complete: () => values.push('|'),
+  })
   return values
 }
 

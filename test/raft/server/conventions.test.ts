@@ -126,7 +126,7 @@ describe('a signal', () => {
     const tags: string[] = []
     const read = jest.fn()
     leader.propose(1, early).subscribe(({ _tag }) => tags.push(_tag))
-    leader.read$(read, early).subscribe({ error: ({ reason }: ReadError) => tags.push(reason._tag) })
+    leader.read$(read, early).subscribe({ error: (error: unknown) => tags.push((error as ReadError).reason._tag) })
     const done = leader.propose(2, late)
     early.abort()
     run()

@@ -12,17 +12,17 @@ it.each([1, 2, 3])('a queue acts as a sorted list, with the seed %d', (seed) => 
     list.push(item)
     if (choice < 20) queue = without(queue, list.splice(below(list.length), 1)[0]!)
     if (choice === 20) {
-      expect(itemsOf(queue, count)).toEqual(list.slice(0, count))
       queue = skipping(queue, count)
       taken.push(...list.splice(0, count))
-      for (const gone of taken) expect(without(queue, gone)).toBe(queue)
     }
     if (choice === 21) {
       queue = including(queue, taken)
       list = [...taken, ...list].sort((a, b) => a.place - b.place)
       taken = []
     }
-    expect(queue.size).toBe(list.length)
+    const first = itemsOf(queue, count)
+    expect([queue.size, first.length, first.every((one, i) => one === list[i])]).toEqual([list.length, Math.min(count, list.length), true])
+    expect(without(queue, taken.at(-1) ?? { place })).toBe(queue)
   }
   expect(itemsOf(queue)).toEqual(list)
 })

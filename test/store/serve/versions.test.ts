@@ -43,7 +43,7 @@ const deployed = async (code: Partial<App> = {}, serving: Partial<ServeStoreOpti
   const open = async (options: Omit<ConnectOptions<App['slices']>, 'url'>) => {
     const tap = wireTap()
     const page = connectStore({ ...options, url: `ws://127.0.0.1:${port}`, webSocket: tap.webSocket, reconnectMs: { min: 10, max: 20 } })
-    lifetime.add(() => page.close())
+    lifetime.add(() => void page.close())
     await until(page.connection$, ({ _tag }) => _tag === 'Following')
     return Object.assign(page, { tap })
   }
@@ -74,7 +74,7 @@ describe('a page that names its version', () => {
     const { store, open } = await deployed(code, { view: (state) => state as never })
     const page = await open(former)
     await store.activate()
-    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject(end)
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$)).toMatchObject(end)
     await until(page.status$, ({ fit }) => fit === 'Outdated')
     expect([page.optimistic.getState(), store.getState()['till']]).toEqual([{ till: { euros: 3 } }, { cents }])
   })
@@ -86,7 +86,10 @@ describe('a page that names its version', () => {
     })
     const page = await open(former)
     await store.activate()
-    const ends = [await firstValueFrom(page.dispatch(formerTill.paid(500))), await firstValueFrom(page.dispatch(formerTill.paid(5)))]
+    const ends = [
+      await firstValueFrom(page.dispatch(formerTill.paid(500)).progress$),
+      await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$),
+    ]
     expect([ends, store.getState()['till']]).toMatchObject([[{ _tag: 'Refused' }, { _tag: 'Reduced' }], { cents: 800 }])
     expect(judged).toEqual([50_000, 500].map((payload) => ({ type: 'till/paid', payload, version: 2 })))
   })
@@ -104,7 +107,7 @@ describe('a page that names its version', () => {
     const { store, open } = await deployed({ slices: { ...present.slices, gifts }, commandMigrations })
     const page = await open(former)
     await store.activate()
-    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag })
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$)).toMatchObject({ _tag })
   })
 
   it.each([
@@ -131,7 +134,7 @@ it('a page of the active version is told to wait for a manual activation if the 
   const { store, open } = await deployed({ slices: former.slices, migrations: { 2: () => ({ till: { euros: 0 } }) } })
   const page = await open(former)
   const message = expect.stringContaining('till/paid writes a value into till.euros')
-  expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag: 'NotInForce', message })
+  expect(await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$)).toMatchObject({ _tag: 'NotInForce', message })
   expect([page.optimistic.getState(), store.getState()]).toEqual([{ till: { euros: 3 } }, { till: { euros: 3 } }])
 })
 
@@ -142,7 +145,7 @@ describe('a page that names none', () => {
     await page.dispatch(formerTill.paid(1)).result()
     await store.activate()
     const message = expect.stringContaining('pass `version` to `connectStore`')
-    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toEqual({ _tag: 'Refused', message })
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$)).toEqual({ _tag: 'Refused', message })
     await until(page.version$, (version) => version === 2)
     expect(page.getState()).toMatchObject({ till: { cents: 400 } })
   })
@@ -155,7 +158,7 @@ describe('a page that names none', () => {
     const { execute } = internals
     const late: typeof execute = (...given) => from(store.activate()).pipe(concatMap(() => execute(...given)))
     Object.assign(internals, { execute: late })
-    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject(isOutdated)
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)).progress$)).toMatchObject(isOutdated)
     expect(store.getState()['till']).toEqual({ cents: 400 })
   })
 })

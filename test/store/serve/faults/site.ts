@@ -98,7 +98,7 @@ export class Site {
     }
     const url = hosts.map((host) => `ws://${host}`)
     const page = connectStore({ url, slices: { list }, webSocket: Linked, scheduler: this.cluster.scheduler, random: () => 0, ...options })
-    this.lifetime.add(() => page.close())
+    this.lifetime.add(() => void page.close())
     const reasons: string[] = []
     page.connection$.subscribe((connection) => connection._tag === 'Waiting' && reasons.push(connection.reason))
     const endings: Record<string, string> = {}
