@@ -262,10 +262,10 @@ describe('changeMembership', () => {
     ['a voter', 'n2', 'NoLearner'],
   ])('to promote %s is refused, and no server is said to catch up', (_, id, why) => {
     const { leader, run } = cluster()
-    const stages: MembershipStage[] = []
+    const stages: unknown[] = []
     leader()
       .changeMembership({ promote: [id] })
-      .subscribe((stage) => stages.push(stage))
+      .progress$.subscribe((stage) => stages.push(stage))
     run()
     expect(stages).toEqual([{ _tag: 'InvalidChange', why, id }])
   })
