@@ -40,10 +40,10 @@ export const createCommands = (
   execute: Execute,
   { queueWatch }: StoreWiring,
 ): Commands => {
-  const { maxPending, maxPredicted, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
+  const { maxPending, predictedCommands, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
   const { rootReducer } = code
   const { store$ } = machine
-  const bounds = { maxPending, maxPredicted, lingerMs, maxCommandBytes: () => maxCommandBytes }
+  const bounds = { maxPending, maxPredicted: predictedCommands, lingerMs, maxCommandBytes: () => maxCommandBytes }
   const onAbandoned = queueWatch?.onAbandoned
   const send = sendingBoundBatches(execute, state$, store$)
   const outbox = new ServerOutbox({ ...bounds, execute: send, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
