@@ -88,7 +88,7 @@ const diagram = (
     const page = connect(scriptedServer(helpers.hot(server), asks$))
     helpers.expectObservable(asks$).toBe(asks)
     draw(page, { ...helpers, shown: (id) => page.query$('note', id).pipe(map(letterOf)) })
-    timer(2_000).subscribe(() => page.close())
+    timer(2_000).subscribe(() => void page.close())
   })
 
 describe('query$', () => {

@@ -50,7 +50,7 @@ const open = async () => {
     queries: remoteQueries<typeof queries>(),
     webSocket: ClaimingSocket,
   })
-  lifetime.add(() => page.close())
+  lifetime.add(() => void page.close())
   lifetime.add(() => rmSync(root, { recursive: true, force: true, maxRetries: 10 }))
   await store.dispatch(shop.shipped('first')).result()
   const logged = (text: string) => firstValueFrom(store.event$.pipe(filter(({ message }) => message.includes(text))))
@@ -126,7 +126,7 @@ it('counts each refused command of a page, and logs its reducer and reason once,
     reducers: (reducer) => ({ ordered: reducer(z.any(), () => undefined), secret: reducer(() => undefined) }),
   })
   const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { shop: former }, webSocket: WebSocket })
-  lifetime.add(() => page.close())
+  lifetime.add(() => void page.close())
   const lines: string[] = []
   store.event$.subscribe(({ message }) => lines.push(message))
   const commands = [former.ordered({ secret: 1 }), former.ordered('fine'), former.ordered(2), former.secret(), former.ordered('forbidden')]

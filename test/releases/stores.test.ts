@@ -112,7 +112,7 @@ const restoredPage = async <A extends App>(app: A, store: Store<unknown>) => {
     offline,
     queries: remoteQueries<typeof queries>(),
   })
-  lifetime.add(() => page.close())
+  lifetime.add(() => void page.close())
   await until(page.status$, ({ phase }) => phase === 'Restored')
   const reconnect = (): Promise<unknown> => {
     tap.isOffline = false

@@ -68,7 +68,7 @@ describe.each(['recovery', 'restore'] as const)('after a %s', (how) => {
       webSocket: WebSocket,
       reconnectMs: { min: 10, max: 50 },
     })
-    lifetime.add(() => page.close())
+    lifetime.add(() => void page.close())
     await page.dispatch(counter.added(1)).result()
     return page
   }

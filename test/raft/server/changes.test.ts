@@ -182,7 +182,7 @@ describe('changes', () => {
     const { servers, scheduler, seen, run } = onDisk(
       function* () {
         try {
-          scheduler.schedule(() => servers[0][how]())
+          scheduler.schedule(() => void servers[0][how]())
           for (let i = 0; i < 100_000; i++) yield Uint8Array.of(1)
         } finally {
           calls.push('read ends')

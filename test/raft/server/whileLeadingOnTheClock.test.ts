@@ -6,7 +6,7 @@ it('work that awaits a call gets its outcome, also if close() comes before the c
   const server = createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), codec: utf8 })
   const claim = (): Promise<unknown> => {
     const proposal = server.propose('claim')
-    proposal.subscribe({ complete: () => server.close() })
+    proposal.subscribe({ complete: () => void server.close() })
     return proposal.result()
   }
   server.start()

@@ -113,7 +113,7 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
     const url = ids.map((id) => `ws://${id}`)
     const tuning = { webSocket: Linked, scheduler, random: () => 0, reconnectMs: { min: 10, max: 10 } }
     const page = connectStore({ url, slices, token, queries: remoteQueries<Q>(), ...tuning, ...own })
-    lifetime.add(() => page.close())
+    lifetime.add(() => void page.close())
     const goOffline = (): Promise<void> => {
       wire.isDown = true
       wire.cut()

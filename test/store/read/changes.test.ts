@@ -117,7 +117,7 @@ describe('the changes of a store', () => {
       .changes()
       .pipe(toArray())
       .subscribe((seen) => (all = seen))
-    store.dispatch(list.added(1)).subscribe(() => store.close())
+    store.dispatch(list.added(1)).subscribe(() => void store.close())
     run(1_000)
     expect(all.at(-1)?.state).toEqual({ list: [1] })
   })

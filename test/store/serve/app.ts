@@ -137,7 +137,7 @@ export const app = async (options: typeof access = {}, cluster = ['n1'], { key, 
   )
   const open = (token: ConnectOptions<typeof slices>['token'] & {}, own: Partial<ConnectOptions<typeof slices>> = {}, tap = wireTap()) => {
     const page = connectStore({ url: urls, slices, token, webSocket: tap.webSocket, reconnectMs: { min: 2, max: 20 }, ...own })
-    lifetime.add(() => page.close())
+    lifetime.add(() => void page.close())
     return Object.assign(page, {
       tap,
       is: (tag: string) => until(page.connection$, ({ _tag }) => _tag === tag),

@@ -80,7 +80,7 @@ export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<S
   const connect = (own: Partial<ConnectOptions<Slices>> = {}): ConnectedStore<State> => {
     const url = [...servers.values()].map((server) => server.url)
     const page = connectStore({ url, slices, webSocket: WebSocket, reconnectMs: { min: 10, max: 100 }, ...own })
-    lifetime.add(() => page.close())
+    lifetime.add(() => void page.close())
     return page
   }
 

@@ -156,7 +156,7 @@ export class AppMachine implements TargetMachine {
     const { running } = this
     this.downMs = downMs
     if (running === null) this.crash('kept', downMs)
-    else running.process.after(0, () => running.store.close())
+    else running.process.after(0, () => void running.store.close())
   }
 
   /** Kills the replica. The next one finds an empty volume. */
