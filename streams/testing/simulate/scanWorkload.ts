@@ -82,9 +82,9 @@ const serveScan = ({ stateMachine, codec, idempotencyKeys, keyChecks, bookmark }
     return { idempotencyKey: keyOf(operation), signal: deadline.signal }
   }
   const propose = (command: unknown, operation: Operation): Observable<ProposalProgress> =>
-    (raft.propose(command, idempotencyKeys ? optionsOf(operation) : undefined) as unknown as Pick<Proposal, 'progress$'>).progress$.pipe(
-      map((event) => keyChecks.eventForClient(event as ProposalProgress<Outcome>, operation, host)),
-    )
+    (
+      raft.propose(command, idempotencyKeys ? optionsOf(operation) : undefined) as unknown as Pick<Proposal<Outcome>, 'progress$'>
+    ).progress$.pipe(map((event) => keyChecks.eventForClient(event, operation, host)))
   const start = (): void => {
     raft.start()
     outcomeChecks.read(server)
