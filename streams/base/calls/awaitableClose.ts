@@ -10,7 +10,7 @@ import { Awaitable, type Call } from './awaitable.js'
  */
 export type Close<Reason = never> = Call<Reason, CloseResult<Reason>>
 
-/** With `Closing`, the close goes on, but its signal or a standstill has ended the wait. */
+/** `Closing` means that a signal or a standstill has ended the wait. The close goes on. */
 type CloseResult<Reason> = ([Reason] extends [never] ? { readonly _tag: 'Closed' } : Reason) | { readonly _tag: 'Closing' }
 
 /** A real disk goes on while the virtual time stands still, and a test may open its directory next. */

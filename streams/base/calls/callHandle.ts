@@ -40,7 +40,7 @@ export function subscribeByListening<Progress>(this: Pick<AnyCall, 'listen' | 'e
 /**
  * A call that has begun: a proposal, a read, a change of members, a transfer or a dispatch. It is an Observable of its
  * progress, which replays, and which fails if the call has surely changed nothing. Subscribing and unsubscribing only
- * watch it. Await it for its result. A failure that rejects no promise and fails no subscriber is logged.
+ * watch it. Await it for its result. The log gets its error if no promise or subscriber does.
  *
  *   progress   --a--i|    ---r|        a: Appended, i: Indeterminate, r: a refusal
  *   call       --a--i|    ---#
@@ -50,7 +50,7 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
   protected abortion: ErrorOptions | undefined
   /** @internal */
   origin: CallOrigin | undefined
-  /** A failure that nobody has received can be taken back until the log has it. */
+  /** A late `await` or subscriber takes a failure back, unless it is logged. */
   private receipt: 'Open' | 'Received' | { readonly failure: Ending; readonly takeBack?: () => void } = 'Open'
 
   constructor(
@@ -85,7 +85,7 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return new Observable<Event>((subscriber) => this.onSubscribe(new CallSubscriber(subscriber, this, false))).subscribe(observer)
   }
 
-  /** @internal The library reads its own calls here, where each ending is a value. This getter calls `receive`. */
+  /** @internal The library reads its own calls here, where each ending is a value. No failure is logged. */
   get progress$(): Observable<Event | Failure> {
     this.receive()
     return this.watched$
@@ -124,7 +124,7 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return this
   }
 
-  /** @internal Someone has the failure, or answers for it. */
+  /** @internal The caller handles any failure: log none. */
   receive(): void {
     if (typeof this.receipt === 'object') this.receipt.takeBack?.()
     this.receipt = 'Received'
@@ -141,12 +141,12 @@ export abstract class CallHandle<Event, Result, Failure extends Ending> extends 
     return new this.kind.Error(failure, cause)
   }
 
-  /** @internal Watches the call until it ends, and does not receive its failure. */
+  /** @internal Watches the call until it ends. A failure is still logged. */
   listen(onEvent: (event: Event | Failure) => void, onError: (error: unknown) => void): void {
     this.watched$.subscribe({ next: onEvent, error: onError })
   }
 
-  /** @internal `progress$` for a part that only looks on, and does not receive a failure. */
+  /** @internal The same as `progress$`, but a failure is still logged. */
   get watched$(): Observable<Event | Failure> {
     return new Observable((subscriber) => this.onSubscribe(new IsolatedSubscriber(subscriber)))
   }
