@@ -3,6 +3,7 @@ import { applications, replicatedStore } from './application.js'
 import { idleArchive, twoClusters } from './archiveWriters.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
+import { calls } from './calls.js'
 import { commandLine } from './commandLine.js'
 import { onCall } from './onCall.js'
 import { copies } from './copies.js'
@@ -88,6 +89,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   marbles,
   leases,
   ended,
+  calls,
   lateAnswers,
   successors,
   commitNotices,
