@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import type { Patch } from 'immer'
 import { diff } from '../store/values/diff.js'
 import type { Code } from './code.js'
-import { comparables } from './comparable.js'
+import { comparable } from './comparable.js'
 import { partAt } from '../records.js'
 import { isStoredAsItIs, type Replica } from './replica.js'
 import { quickGaps } from './sharing.js'
@@ -14,7 +14,6 @@ export const patchesBetween = ({ isJson }: Pick<Code, 'isJson'>, before: Replica
   const state = after.value.right
   if (Object.is(previous, state)) return []
   if (isJson || (isStoredAsItIs(before) && isStoredAsItIs(after))) return forImmer(diff(previous, state, [], quickGaps), state)
-  const comparable = comparables()
   const patches = diff(comparable(previous), comparable(state), [], quickGaps)
   return forImmer(
     patches.map((patch) => (patch.op === 'remove' ? patch : { ...patch, value: patch.path.reduce(partAt, state) })),

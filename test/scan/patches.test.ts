@@ -5,6 +5,7 @@ import { either } from 'fp-ts'
 import { applyPatches, enablePatches, freeze } from 'immer'
 import { patchesBetween } from '../../src/scan/patches.js'
 import type { Replica } from '../../src/scan/replica.js'
+import { comparable } from '../../src/scan/comparable.js'
 
 const replicaOf = (state: unknown) => ({ value: either.right(freeze(state, true)) }) as Replica
 
@@ -82,4 +83,12 @@ it('immer makes a state with such parts from the former one and the patches', as
     }),
     { numRuns: 2_000 },
   )
+})
+
+it('converts a part that two states share only once', () => {
+  let reads = 0
+  const rows = [Object.defineProperty({ at: new Date(0) }, 'id', { enumerable: true, get: () => ++reads && 1 })]
+  comparable({ rows, n: 1 })
+  reads = 0
+  expect([comparable({ rows, n: 2 }), reads]).toMatchObject([{ n: 2 }, 0])
 })
