@@ -32,12 +32,17 @@ type Trouble = 'threw' | 'blocked' | 'suspected' | 'poison'
 /** A shorter call is not worth a note for the next stall. */
 const notableMs = 1
 
+/** Further errors of one reducer count as one kind. */
+const maxErrors = 32
+
 /** The figures and the log lines of one reducer, query or job. */
 export class Meter<Outcome extends string> {
   readonly title: string
   readonly times = new Histogram()
   readonly counts = new Map<Outcome, number>()
-  private readonly repeats = new Repeats<Trouble>()
+  private readonly repeats = new Repeats<string>()
+  /** The sentences of its errors, each with a class and a place in the code. */
+  private readonly errors = new Set<string>()
 
   constructor(
     name: string,
@@ -70,11 +75,16 @@ export class Meter<Outcome extends string> {
 
   /** Logs a sentence whose subject is this code, unless the same trouble was logged a short time ago. */
   log(trouble: Trouble, predicate: () => string, write = this.context.warn): void {
-    const repeats = this.repeats.note(trouble, this.context.now())
+    const repeats = this.repeats.note(trouble === 'threw' ? this.kindOfError(predicate()) : trouble, this.context.now())
     if (repeats === null) return
     const line = printable(`${this.title.replace('the', 'The')} ${predicate()}${repeats}`)
     if (trouble === 'threw' || trouble === 'poison') this.context.onFailure?.(line)
     write(line)
+  }
+
+  private kindOfError(sentence: string): string {
+    if (this.errors.size < maxErrors) this.errors.add(sentence)
+    return this.errors.has(sentence) ? sentence : 'threw'
   }
 
   private logBlocking(ms: number): void {

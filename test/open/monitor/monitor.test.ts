@@ -49,6 +49,16 @@ describe('the monitor of reducers', () => {
     expect(new Set(runs)).toEqual(new Set([1, 2]))
   })
 
+  it('logs each new error, up to a bound', () => {
+    const lines: string[] = []
+    const meter = new Meters(reducerKind, { now: () => 0, warn: (line) => lines.push(line), culprits: null }).of('shop/ordered')
+    const throwAt = (line: number) => meter.log('threw', () => `has thrown at ${line}.`)
+    for (const line of [1, 2, 1, 3, 2]) throwAt(line)
+    expect(lines).toEqual([1, 2, 3].map((line) => `The reducer shop/ordered has thrown at ${line}.`))
+    for (let line = 0; line < 1_000; line++) throwAt(line)
+    expect(lines).toHaveLength(33)
+  })
+
   it('logs the place of a throw once a minute, and counts the repeats', () => {
     const { shop, leader, run, lines } = monitoredCluster()
     for (const times of [37, 1]) {
