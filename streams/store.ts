@@ -13,7 +13,7 @@ export type { LoggedCommand, StoreCommand } from '../src/store/format/command.js
 export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { HashAlarm } from './service/hashCheck/alarm.js'
-export type { ChangesOptions } from './raft/server/changes/changes.js'
+export type { ChangesOptions } from './raft/server/changes/start.js'
 export { ChangesError } from './raft/server/changes/changesError.js'
 export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/app.js'
 export type { StateChange } from './store/read/changes.js'

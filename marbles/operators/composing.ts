@@ -1,7 +1,8 @@
-import { catchError, concatMap, EMPTY, filter, last, map, type Observable, of, startWith, switchMap, tap, throwError, timer } from 'rxjs'
+import { catchError, concatMap, EMPTY, filter, last, map, type Observable, of, switchMap, tap, throwError, timer } from 'rxjs'
 import { createRaft, isCallError, memoryNetwork, memoryStorage, type Raft, utf8 } from '../../streams/index.js'
 import type { Operators } from '../../streams/testing/scenario/check.js'
 import type { GivenRows } from '../../streams/testing/scenario/streams.js'
+import { commandsOf } from '../../test/given.js'
 
 type Cluster = Readonly<Record<string, Raft<string>>>
 
@@ -42,11 +43,11 @@ export const composing: Operators = {
   apply: {
     run: (given) => {
       const cluster = startProposing(given)
-      const commandsAt = (id: string): Observable<string> => cluster[id]!.apply$.pipe(map(({ command }) => command))
+      const commandsAt = (id: string): Observable<string> => commandsOf(cluster[id]!).pipe(map(({ command }) => command))
       return {
         'n1.apply$': commandsAt('n1'),
         'n3.apply$': commandsAt('n3'),
-        'late subscriber': timer(15, given.scheduler).pipe(switchMap(() => commandsAt('n3').pipe(startWith('^')))),
+        'late subscriber': timer(15, given.scheduler).pipe(switchMap(() => commandsAt('n3'))),
       }
     },
   },

@@ -7,7 +7,7 @@ import { isBytes } from '../store/values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
 import { isInstance } from '../thrown.js'
 import { shareParts } from './sharing.js'
-import { unsharedBytes } from './unshared.js'
+import { unsharedBytes } from '../unshared.js'
 
 /** The state of a `scanMachine` at one server, after one entry. */
 export interface Replica<S = unknown> {

@@ -80,10 +80,12 @@ interface Startable {
 /** A store or a Raft server that is not started yet, and all in which the two differ. */
 interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readIndex' | 'missingSlices'> {
   readonly server: S
-  readonly raft: Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
+  readonly raft: Omit<Raft<never>, 'apply$' | 'changes'>
   /** The parts get these beside the server. */
   readonly internals: Internals
   readonly parts: ReadonlyArray<Part<S, Internals>>
+  /** Emits once a scan or a store has its state again. A plain state machine has none to show, so it lacks this. */
+  readonly replayed$?: Observable<unknown> | undefined
   /** Returns the contents of a backup. */
   readonly contents: (options: WaitOptions) => Promise<Contents>
   /** Its answers to the command line. */
@@ -92,7 +94,7 @@ interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readInd
   readonly failure$?: Observable<string>
 }
 
-/** Starts a server on its site, and makes it a replica. Resolves when its disk is read and its port is open. */
+/** Starts a server on its site, and makes it a replica. Resolves when its port is open, and it has its state. */
 export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
   const { server, internals, raft, parts, readIndex, missingSlices } = service
   const health = (): ReplicaHealth =>
@@ -111,6 +113,7 @@ export const openReplica = async <S extends Startable, Internals>(site: Site, se
   logEvents(site, service)
   await start(site, service)
   await serveLocally(site, admin, raft.stopped$)
+  if (service.replayed$ !== undefined) await unlessStopped(site, raft, service.replayed$)
   return Object.assign(server, { event$: new IterableObservable(site.events.event$), health, backup: backups.counted, ...probes })
 }
 
@@ -177,20 +180,24 @@ const logEvents = <S extends Startable, Internals>(
   if (data !== null) recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
 }
 
-/** Rejects with an `OpenError` if the server stops while it starts. A later failure becomes an event. */
-const start = async <S extends Startable, Internals>(site: Site, { server, raft }: Service<S, Internals>): Promise<void> => {
-  const { id, signal, platform, events } = site
+/** Waits for a stage of the start. Rejects with an `OpenError` at a stop or an abort before that. */
+const unlessStopped = async ({ signal }: Site, raft: Pick<Raft, 'stopped$' | 'kill'>, stage$: Observable<unknown>): Promise<void> => {
   const error = await firstValueFrom(
     merge(
       whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
       raft.stopped$.pipe(map((reason) => new OpenError(reason, 'cause' in reason ? { cause: reason.cause } : undefined))),
-      starting(site, server, raft).pipe(map(() => null)),
+      stage$.pipe(map(() => null)),
     ),
   )
-  if (error !== null) {
-    raft.kill()
-    throw error
-  }
+  if (error === null) return
+  raft.kill()
+  throw error
+}
+
+/** A failure after the start becomes an event. */
+const start = async <S extends Startable, Internals>(site: Site, { server, raft }: Service<S, Internals>): Promise<void> => {
+  const { id, platform, events } = site
+  await unlessStopped(site, raft, starting(site, server, raft))
   server.stopped$.subscribe((reason) => {
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
     events.end()

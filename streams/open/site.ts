@@ -23,7 +23,7 @@ export interface Site extends ReturnType<typeof pilotedRuntime> {
   readonly platform: Platform
   readonly scheduler: SchedulerLike
   readonly events: Events
-  readonly wiring: Required<SharedWiring>
+  readonly wiring: Required<Omit<SharedWiring, 'compactsAtOnce'>>
   /** Emits when the log or Raft's snapshot begins to wait for space. */
   readonly diskFull$: Observable<void>
   /** The port gives each connection of the command line to the last value. `openReplica` sets it before the start. */

@@ -1,5 +1,6 @@
-import { catchError, first, from, mergeMap, type Observable, type ObservableInput, of } from 'rxjs'
+import { catchError, first, from, mergeMap, type Observable, type ObservableInput, of, skip } from 'rxjs'
 import type { LogIndex } from '../../src/raft/ids.js'
+import type { Server } from '../../src/raft/state/server.js'
 import type { Raft } from '../raft/server/contract/raftServer.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 
@@ -11,16 +12,22 @@ export const shrinking = (
   raft: Pick<Raft, 'state$' | 'snapshot'>,
   snapshot: (lastApplied: LogIndex) => ObservableInput<Snapshot>,
 ): Observable<unknown> => {
-  const idle$ = raft.state$.pipe(first(({ snapshots }) => snapshots.taking === null && snapshots.receiving === null, null))
+  const whenIdle = first(({ snapshots }: Server) => snapshots.taking === null && snapshots.receiving === null, null)
+  const idle$ = raft.state$.pipe(whenIdle)
+  // A snapshot that has begun meanwhile may be an older one, which has waited.
+  const store = (taken: Snapshot): Observable<unknown> =>
+    raft.snapshot(taken.index, taken.data)._tag === 'Busy'
+      ? raft.state$.pipe(
+          skip(1),
+          whenIdle,
+          mergeMap(() => store(taken)),
+        )
+      : idle$
   return idle$.pipe(
     mergeMap((server) => {
       if (server === null) return of(null)
       return from(snapshot(server.lastApplied)).pipe(
-        mergeMap(({ index, data }) => {
-          // If another snapshot has begun meanwhile, it is as new as this one.
-          raft.snapshot(index, data)
-          return idle$
-        }),
+        mergeMap(store),
         catchError(() => of(null)), // A server that cannot write its state stops by itself.
       )
     }),

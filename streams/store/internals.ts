@@ -26,6 +26,8 @@ export interface StoreInternals extends CommandCode {
   readonly settledReadIndex: ReadIndex
   /** True while the state machine reads a snapshot. */
   readonly isRestoring: () => boolean
+  /** Emits once the state has all that this server knew to be committed at its start, and replays that. */
+  readonly replayed$: Observable<unknown>
   /** False after a start, until the state is known to be the present one. */
   readonly hasCaughtUp$: BehaviorSubject<boolean>
   readonly pageCounts: PageCounts

@@ -1,9 +1,8 @@
-import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import type { Protocol } from '../raft/loop/router.js'
 import type { reporting } from '../raft/server/members/reports.js'
 import type { takingOver } from '../raft/server/lead/takeOver.js'
 import type { QueueWatch, SharedWiring } from '../raft/server/contract/wiring.js'
-import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
 
 /** `openStore` passes these parts beside the user's options. `createStore` gives none, so no page bundles them. */
@@ -20,8 +19,6 @@ export interface StoreWiring {
   readonly createMachine?: typeof createStoreMachine
   /** True if the result of this member's trials of a migration does not count. */
   readonly abstains?: () => boolean
-  /** Sees the subscriptions that programs make to `raft.restore$`. */
-  readonly watchRestores?: MonoTypeOperatorFunction<Snapshot>
   /** Called at the beginning of `close()`. */
   readonly onClose?: () => void
   /**

@@ -22,10 +22,10 @@ it('a replica frees the log that it began with', async () => {
   try {
     await store.dispatch(counter.added(1)).result()
     const entry = await firstValueFrom(store.raft.state$).then(({ log }) => new WeakRef(log.at(log.lastIndex)!))
-    for (let i = 0; i < 30; i++) await store.dispatch(counter.added(1)).result()
+    for (let i = 0; i < 50; i++) await store.dispatch(counter.added(1)).result()
     // The autopilot has the state of its last step.
     await collectSlowlyUntil(() => entry.deref() === undefined)
-    expect([entry.deref(), store.getState().counter]).toEqual([undefined, 31])
+    expect([entry.deref(), store.getState().counter]).toEqual([undefined, 51])
   } finally {
     await firstValueFrom(store.close())
     rmSync(data, { recursive: true, force: true })
@@ -37,7 +37,7 @@ it('a replica frees the bytes of the snapshot that it began with', async () => {
   for (let i = 0; i < 6; i++) endOf(counter.added(1))
   crash('n1')
   const [store, read] = [make('n1'), [] as WeakRef<Uint8Array>[]]
-  store.raft.restore$.subscribe(({ data }) => read.push(new WeakRef(data)))
+  store.raft.restored$.subscribe(({ data }) => read.push(new WeakRef(data)))
   store.start()
   run(2_000)
   await collectSlowlyUntil(() => read.every((data) => data.deref() === undefined))

@@ -12,6 +12,7 @@ import { memorySink } from '../../streams/open/archive/memorySink.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter } from '../store/cluster.js'
 import { ignoreStalls } from '../stalls.js'
+import { commandsOf } from '../given.js'
 
 ignoreStalls()
 
@@ -145,7 +146,7 @@ describe('openStore over TCP and real disks', () => {
     opened.push(server)
     await until(() => server.health().isReady)
     await server.propose('hello').result()
-    expect((await firstValueFrom(server.applyFrom(1))).command).toBe('hello')
+    expect((await firstValueFrom(commandsOf(server))).command).toBe('hello')
   }, 30_000)
 
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {

@@ -18,7 +18,7 @@ it('a restored backup has the idempotency keys of its snapshot and of its log', 
   const open = (name: string) =>
     openRaft({
       ...{ id: 'n1', peers: 'local', data: join(folder, name), stateMachine },
-      ...{ snapshots: { everyEntries: 8 }, idempotencyKeys: { keepMs: 3_600_000 } },
+      ...{ snapshots: { everyEntries: 5 }, idempotencyKeys: { keepMs: 3_600_000 } },
       log: ({ message }) => void logged.push(message),
     })
   const depositAll = async (server: Awaited<ReturnType<typeof open>>) => {

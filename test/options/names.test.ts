@@ -64,7 +64,7 @@ it.each<[keyof typeof at, object, string]>([
   // Only another function can honour these.
   ['dispatch', { idempotencyKey: 'a' }, 'let the reducer remember the key'],
   ['propose', { idempotencyKey: 'a' }, 'let your state machine drop duplicates'],
-  ['changes', { fromNow: true }, 'or use apply$'],
+  ['changes', { fromnow: true }, 'did you mean fromNow?'],
   ['page.query$', { linearizable: true }, 'or call `page.query`'],
   ['page.queryStore', { signal: 1 }, 'signal: is not an option'],
   ['openRaft', { archive: {} }, 'save this server with backup()'],

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
 import { openRaft, restoreReplica } from '../../streams/node.js'
 import { writeFiles } from '../raft/storage/directoryText.js'
+import { present } from '../../streams/base/rx/present.js'
 
 /*
  * The release 1ff1c22b wrote 1ff1c22b-scan.txt with the reducer below, before its mend. The directory and the backup
@@ -56,7 +57,8 @@ it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and
   expect(await proposal.result()).toEqual({ sum: 514 })
   // A snapshot ends at a command, and the leader may append a configuration after it.
   const { index } = await firstValueFrom(proposal.pipe(filter((event) => event._tag === 'Appended')))
-  await firstValueFrom(mended.state$.pipe(filter(({ log }) => log.base.index >= index)))
+  // Further commands end the wait of that snapshot.
+  while (present(mended.state$)!.log.base.index < index) await mended.propose(0).result()
   await restoreReplica(mended.backup(), { id: 'n1', data: join(root, 'again') })
   await firstValueFrom(mended.close())
 

@@ -51,7 +51,9 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
 
   const make = (id: string, own: Partial<StoreOptions<S>> = {}, wiring: StoreWiring = {}): Store<StateOf<S>> => {
     const joined = tamperers.has(id) ? tampering(network.join(id), tamperers.get(id)!) : network.join(id)
-    const { store } = storeOf({ slices, storage: disks.get(id)!, scheduler, ...options, ...own, id, network: joined, random }, wiring)
+    // By default a snapshot does not wait, so that a few commands cause one.
+    const wired = { ...wiring, shared: { compactsAtOnce: true, ...wiring.shared } }
+    const { store } = storeOf({ slices, storage: disks.get(id)!, scheduler, ...options, ...own, id, network: joined, random }, wired)
     stores.set(id, store)
     return store
   }

@@ -13,6 +13,8 @@ export type Step<T> = { readonly value: T } | 'skipped' | 'idle' | 'ended'
 export interface Reader {
   /** Says that a step may give something now. */
   readonly wake: () => void
+  /** Takes one step at once, outside of the time slices. The reader must be waiting. */
+  readonly stepNow: () => void
   /** True while the reader waits for a value. False while it is busy with the last one. */
   readonly isWaiting: () => boolean
   /** Ends when the reader leaves. */
@@ -88,7 +90,7 @@ const readWithValve = <T>(cursor: Cursor<T>, subscriber: Subscriber<T>, schedule
 const read = <T>(
   cursor: Cursor<T>,
   observer: Observer<T>,
-  { lifetime, isWaiting, scheduler }: Omit<Reader, 'wake'> & { readonly scheduler: SchedulerLike },
+  { lifetime, isWaiting, scheduler }: Pick<Reader, 'lifetime' | 'isWaiting'> & { readonly scheduler: SchedulerLike },
 ): { readonly run: () => void; readonly wake: () => void } => {
   const now = wallNowOf(scheduler)
   let turn: Subscription | undefined
@@ -105,30 +107,32 @@ const read = <T>(
     })
   }
   const isSpent = (): boolean => steps >= maxStepsPerSlice || (steps > 0 && now() - begunAt >= maxTimeSliceMs)
+  /** Returns false if no further step is due. */
+  const takeStep = (isOfSlice: boolean): boolean => {
+    try {
+      const next = step()
+      if (next === 'idle') return false
+      if (next !== 'ended') {
+        // The next time slice begins in the next turn.
+        if (isOfSlice && steps++ === 0) wake()
+        if (next !== 'skipped') observer.next(next.value)
+        return true
+      }
+      observer.complete()
+    } catch (error) {
+      observer.error(error)
+    }
+    lifetime.unsubscribe()
+    return false
+  }
   const run = (): void => {
     if (isRunning) return
     isRunning = true
     if (steps === 0) begunAt = now()
-    try {
-      while (!lifetime.closed && isWaiting() && !isSpent()) {
-        const next = step()
-        if (next === 'idle') return
-        if (next === 'ended') {
-          observer.complete()
-          return lifetime.unsubscribe()
-        }
-        // The next time slice begins in the next turn.
-        if (steps++ === 0) wake()
-        if (next !== 'skipped') observer.next(next.value)
-      }
-    } catch (error) {
-      observer.error(error)
-      lifetime.unsubscribe()
-    } finally {
-      isRunning = false
-    }
+    while (!lifetime.closed && isWaiting() && !isSpent() && takeStep(true));
+    isRunning = false
   }
   lifetime.add(() => turn?.unsubscribe())
-  const step = cursor({ wake, isWaiting, lifetime })
+  const step = cursor({ wake, stepNow: () => takeStep(false), isWaiting, lifetime })
   return { run, wake }
 }

@@ -30,8 +30,38 @@ export class IteratorOverrun extends BrandedError {
  * @example
  * for await (const leader of iterate(server.leader$)) console.log(leader)
  */
-export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 } = {}): AsyncIterableIterator<T> => {
-  const buffer: { readonly value: T; readonly resume?: () => void }[] = []
+export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 } = {}): AsyncIterableIterator<T> =>
+  iterateWith(stream$, everyValue(maxBuffered))
+
+export interface Waiting<T> {
+  readonly value: T
+}
+
+/** The values that wait for a reader. `add` returns an error if the reader must be cut off. */
+export interface Unread<T> {
+  add(value: T): IteratorOverrun | undefined
+  take(): Waiting<T> | undefined
+  clear(): void
+}
+
+const everyValue = <T>(maxBuffered: number): Unread<T> => {
+  const buffer: (Waiting<T> & { readonly resume?: () => void })[] = []
+  return {
+    add: (value) => {
+      const valve = currentValve()
+      if (buffer.length < maxBuffered) return void buffer.push({ value })
+      return valve === null ? new IteratorOverrun(maxBuffered) : void buffer.push({ value, resume: valve.pause() })
+    },
+    take: () => {
+      const first = buffer.shift()
+      first?.resume?.()
+      return first
+    },
+    clear: () => buffer.splice(0).forEach(({ resume }) => resume?.()),
+  }
+}
+
+export const iterateWith = <T>(stream$: ObservableInput<T>, unread: Unread<T>): AsyncIterableIterator<T> => {
   const readers: { readonly resolve: (r: IteratorResult<T>) => void; readonly reject: (e: unknown) => void }[] = []
   let ending: { readonly error: unknown } | 'complete' | null = null
 
@@ -51,11 +81,9 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
     .subscribe({
       next: (value) => {
         const reader = readers.shift()
-        const valve = currentValve()
-        if (reader !== undefined) reader.resolve({ done: false, value })
-        else if (buffer.length < maxBuffered) buffer.push({ value })
-        else if (valve !== null) buffer.push({ value, resume: valve.pause() })
-        else finish({ error: new IteratorOverrun(maxBuffered) })
+        if (reader !== undefined) return reader.resolve({ done: false, value })
+        const error = unread.add(value)
+        if (error !== undefined) finish({ error })
       },
       error: (error: unknown) => finish({ error }),
       complete: () => finish('complete'),
@@ -64,8 +92,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
   const iterator: AsyncIterableIterator<T> = {
     [Symbol.asyncIterator]: () => iterator,
     next: () => {
-      const buffered = buffer.shift()
-      buffered?.resume?.()
+      const buffered = unread.take()
       if (buffered !== undefined) return Promise.resolve({ done: false, value: buffered.value })
       if (ending === 'complete') return Promise.resolve({ done: true, value: undefined })
       // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a stream's error is passed on as it is
@@ -76,7 +103,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
     },
     return: () => {
       finish('complete')
-      for (const { resume } of buffer.splice(0)) resume?.()
+      unread.clear()
       return Promise.resolve({ done: true, value: undefined })
     },
   }

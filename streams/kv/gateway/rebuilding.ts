@@ -10,6 +10,6 @@ const fewEntries = 100
  */
 export const rebuilding = ({ raft, store }: Pick<KvServer, 'raft' | 'store'>): (() => boolean) => {
   let isRebuilding = true
-  raft.restore$.subscribe(() => (isRebuilding = true))
+  raft.restored$.subscribe(() => (isRebuilding = true))
   return () => (isRebuilding &&= (present(raft.state$)?.commitIndex ?? 0) - store().appliedIndex > fewEntries)
 }

@@ -6,7 +6,6 @@ import {
   endWith,
   ignoreElements,
   merge,
-  type MonoTypeOperatorFunction,
   type Observable,
   of,
   repeat,
@@ -20,8 +19,8 @@ import { present } from '../../base/rx/present.js'
 import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
 import type { ServerStates } from '../../raft/server/life/milestones.js'
-import { countSubscribers } from '../../raft/server/life/warnings.js'
-import type { OpenStorage, Snapshot, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
+import { hasBounds } from '../../raft/sinks/snapshotPolicy.js'
+import type { OpenStorage, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
 import type { Store } from '../../store/createStore.js'
 import type { StoreInternals } from '../../store/internals.js'
 import type { createStoreMachine, StoreMachine } from '../../store/log/machine.js'
@@ -58,7 +57,6 @@ export class QuickRestarts {
   /** Emits the snapshots of Raft's storage once that is open. */
   private readonly stored$ = new ReplaySubject<SnapshotStorage>(1)
   private machine: StoreMachine | undefined
-  private needsBytes = (): boolean => false
   private closedAt: number | undefined
 
   constructor(private readonly options: QuickRestartsOptions) {
@@ -77,7 +75,6 @@ export class QuickRestarts {
           take(1),
           concatMap((stored) => stored.read(...range)),
         ),
-      needsBytes: () => this.needsBytes(),
       onRestart: ({ replica, unarchived }) => this.options.backlog?.restore(replica, unarchived),
     })
     return this.machine
@@ -94,13 +91,6 @@ export class QuickRestarts {
           concatMap((opened) => concat(this.snapshots.open(), this.restarts.open()).pipe(endWith(this.withLastSnapshot(opened)))),
         ),
       ),
-  }
-
-  /** A program that subscribes to `restore$` needs the bytes of each snapshot. */
-  readonly watchRestores: MonoTypeOperatorFunction<Snapshot> = (restore$) => {
-    const { stream$, isObserved } = countSubscribers(restore$)
-    this.needsBytes = isObserved
-    return stream$
   }
 
   readonly onClose = (): void => {
@@ -142,7 +132,6 @@ export class QuickRestarts {
   private tend(store: RestartedStore, isClosing: boolean): Observable<never> {
     const { restarts, options } = this
     const { backlog = { unarchived: () => [] } } = options
-    const isSet = (options.snapshots?.everyEntries ?? options.snapshots?.everyBytes) !== undefined
     return defer(() => {
       const { replica$, isRestoring, hasCaughtUp$ } = store
       const server = options.state$.value!
@@ -150,7 +139,7 @@ export class QuickRestarts {
       // A replay may heal a state that differs from the other replicas, and a snapshot would keep it.
       if (replica.mismatch !== null || present(store.hashAlarm$) !== null) restarts.pause()
       const isSettled = isClosing || (hasCaughtUp$.value && server.snapshots.taking === null)
-      const isDue = !isSet && isSettled && !isRestoring() && restarts.isDue(server, replica, isClosing)
+      const isDue = !hasBounds(options.snapshots) && isSettled && !isRestoring() && restarts.isDue(server, replica, isClosing)
       const unarchived = isDue ? backlog.unarchived() : null
       return concat(restarts.prune(server), unarchived === null ? EMPTY : restarts.write(server, { replica, unarchived }))
     })

@@ -1,4 +1,4 @@
-import { concatMap, defer, type Observable, observeOn, of, type SchedulerLike, tap } from 'rxjs'
+import { concatMap, defer, map, type Observable, observeOn, of, type SchedulerLike, tap } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
@@ -14,8 +14,6 @@ export interface RestoringOptions {
   readonly restarts: RestartSnapshots
   readonly server: () => Server
   readonly readBytes: SnapshotStorage['read']
-  /** True if a program subscribes to `restore$`, which gives all bytes of Raft's snapshot. */
-  readonly needsBytes: () => boolean
   readonly onRestart: (restart: Restart) => void
 }
 
@@ -26,7 +24,7 @@ const noBytes = new Uint8Array(0)
  * is read, because Raft keeps the file only until the read has ended.
  */
 export const restoringMachine = (config: MachineConfig, scheduler: SchedulerLike, options: RestoringOptions): StoreMachine => {
-  const { snapshots, restarts, server, readBytes, needsBytes, onRestart } = options
+  const { snapshots, restarts, server, readBytes, onRestart } = options
   /** The replica between the read and the state machine's next run. */
   let parsed: ReplicaState | 'reading' | null = null
   let restoredIndex = 0
@@ -46,9 +44,9 @@ export const restoringMachine = (config: MachineConfig, scheduler: SchedulerLike
     parsed = 'reading'
     // A leader's snapshot may be older than the restart snapshot, and a state must never go back.
     return (restoredIndex > index ? present$ : readRestartOr(stored$)).pipe(
-      concatMap((replica) => {
+      map((replica) => {
         parsed = replica
-        return needsBytes() ? read(0, size) : of(noBytes)
+        return noBytes
       }),
     )
   }

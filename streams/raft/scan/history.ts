@@ -6,7 +6,7 @@ import type { Code } from '../../../src/scan/code.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import { patchesBetween } from '../../../src/scan/patches.js'
 import { bytesBeyond, firstReplica, type Replica } from '../../../src/scan/replica.js'
-import { unsharedBytes } from '../../../src/scan/unshared.js'
+import { unsharedBytes } from '../../../src/unshared.js'
 import { type Checkpoint, Checkpoints } from './checkpoints.js'
 
 /** An applied entry, as all readers share it. */

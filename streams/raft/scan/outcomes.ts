@@ -8,12 +8,13 @@ import { wordsOf } from '../../../src/scan/code.js'
 import { follow } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import { restoreReplica } from '../../../src/scan/snapshot.js'
-import { CursorObservable, type Step } from '../../base/rx/cursor.js'
-import { changesOptions, type ChangesSources } from '../server/changes/changes.js'
+import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.js'
+import type { ChangesSources } from '../server/changes/changes.js'
 import { refusedCommand, refusedState } from '../server/changes/changesError.js'
 import { LogCursor, type LogReading } from '../server/changes/logCursor.js'
 import { entryPosition, firstIndexAfter, statePosition } from '../server/changes/position.js'
-import type { ScanChangesOptions, ScanOutcome } from '../server/scanRaft.js'
+import { type ChangesOptions, cursorAt, startIn } from '../server/changes/start.js'
+import type { ScanOutcome } from '../server/scanRaft.js'
 import type { Snapshot } from '../storage/storage.js'
 import type { Checkpoint } from './checkpoints.js'
 import { afterReadIndex } from './fromNow.js'
@@ -24,7 +25,7 @@ import type { RunningScan } from './runningScan.js'
 type AnyOutcome = ScanOutcome<unknown, unknown, unknown, unknown>
 
 /** `first` and `last` are the indexes of the first and the last change that the reader wants. */
-type Start = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState' | 'readPart'> & { readonly last?: number }
+type Range = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState' | 'readPart'> & { readonly last?: number }
 
 /**
  * The method `outcomes` of a server. Each reader follows the log with a replica of its own, which begins at a
@@ -33,9 +34,10 @@ type Start = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState' | 'r
 export const outcomesOf = (
   scan: RunningScan,
   sources: ChangesSources<unknown>,
-): ((options?: ScanChangesOptions) => CursorObservable<AnyOutcome>) => {
-  const read = ({ last = Infinity, ...start }: Start): CursorObservable<AnyOutcome> =>
-    new CursorObservable((reader) => {
+): ((options?: ChangesOptions) => CursorObservable<AnyOutcome>) => {
+  const read =
+    ({ last = Infinity, ...start }: Range): Cursor<AnyOutcome> =>
+    (reader) => {
       const history = scan.keepHistory()
       const place = history.join()
       if (start.first > 0) place.moveTo(history.checkpoints.at(start.first - 1).index)
@@ -48,12 +50,13 @@ export const outcomesOf = (
         ofEntry: (index, entry) => (index > last ? 'ended' : ofEntry(index, entry)),
       }
       return new LogCursor(sources, reader, reading).step
-    }, sources.scheduler)
+    }
 
   /** One replay makes the checkpoints from before the first call. Otherwise each reader would replay the whole log. */
   const backfill$ = defer(() => {
     const { since, checkpoints } = scan.keepHistory()
-    return read({ first: since, last: since - 1, after: null, signal: undefined, firstState$: of(checkpoints.seed) })
+    const range = { first: since, last: since - 1, after: null, signal: undefined, firstState$: of(checkpoints.seed) }
+    return new CursorObservable(read(range), sources.scheduler)
   }).pipe(
     ignoreElements(),
     catchError(() => EMPTY), // Each reader meets the same error by itself.
@@ -67,10 +70,12 @@ export const outcomesOf = (
   const present$ = afterReadIndex(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
 
   return (options) => {
-    const { after, signal, fromNow } = changesOptions(options)
-    if (fromNow) return read({ first: 0, after, signal, firstState$: present$ })
+    const start = startIn(options)
+    const { after, signal } = start
     const first = firstIndexAfter(after)
-    return read({ first, after, signal, firstState$: checkpointBefore(first) })
+    const behindPosition = read({ first, after, signal, firstState$: checkpointBefore(first) })
+    const atPresent = read({ first: 0, after: null, signal, firstState$: present$ })
+    return new CursorObservable(cursorAt(start, behindPosition, atPresent), sources.scheduler)
   }
 }
 

@@ -65,6 +65,8 @@ export class RunningScan<S = unknown> {
   private readonly newErrors = new NewErrors()
   private readonly now: () => number
   private history: History | null = null
+  /** `value$` shows no state before the state machine runs, and none of the replay after a start. */
+  private readonly awaited = new Set(['Start', 'Replay'])
 
   constructor(
     readonly code: Code<S>,
@@ -79,6 +81,7 @@ export class RunningScan<S = unknown> {
 
   readonly stateMachine: StateMachine<Uint8Array, Outcome | undefined> = (apply$, snapshot) => {
     if (snapshot !== null) this.restore(snapshot)
+    this.awaited.delete('Start')
     this.show()
     return apply$.pipe(map((msg) => this.apply(msg)))
   }
@@ -95,6 +98,12 @@ export class RunningScan<S = unknown> {
       return data$.pipe(map((data) => ({ index, data })))
     })
 
+  /** The server has applied all that it knew to be committed at its start. */
+  endReplay(): void {
+    this.awaited.delete('Replay')
+    this.show()
+  }
+
   /** From its first call on, the server keeps older states for the readers of `outcomes()`. */
   keepHistory(): History {
     return (this.history ??= new History(this.code as Code, { index: this.index, replica: this.replica }))
@@ -102,7 +111,7 @@ export class RunningScan<S = unknown> {
 
   readonly changeOf: ScanChanges['changeOf'] = (index, { term, command }) => {
     const data = this.wholeStates.get(command)?.slice()
-    if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data } }
+    if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data, isGap: false } }
     return this.failedEntries.has(command) ? 'skipped' : undefined
   }
 
@@ -175,7 +184,7 @@ export class RunningScan<S = unknown> {
 
   private show(): void {
     const { value } = this.replica
-    if (either.isRight(value)) this.value$.next(value.right)
+    if (either.isRight(value) && this.awaited.size === 0) this.value$.next(value.right)
     if (either.isRight(value) !== this.isReadable$.value) this.isReadable$.next(either.isRight(value))
   }
 

@@ -1,8 +1,9 @@
+import type { SchedulerLike } from 'rxjs'
 import { fn } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
-import { IterableObservable } from '../../base/rx/iterable.js'
+import { StatesObservable } from '../../base/rx/states.js'
 import type { Raft } from '../server/contract/raftServer.js'
 import type { ScanMembers } from '../server/scanRaft.js'
 import { readNames, type ReadOptions } from '../sinks/reads.js'
@@ -19,8 +20,8 @@ type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
   }
 
 /** The members that a scan adds to a plain server, or replaces. */
-export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Members => ({
-  value$: new IterableObservable(scan.value$),
+export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan, scheduler: SchedulerLike): Members => ({
+  value$: new StatesObservable(scan.value$, { scheduler }),
   readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, readNames), waitsForLeader: true }),
   read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
     fn('read', read)

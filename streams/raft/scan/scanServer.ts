@@ -4,10 +4,13 @@ import { stateIn } from '../../../src/scan/snapshot.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import type { DataOwner } from '../server/contract/foreignData.js'
 import { LeaderWork } from '../server/life/leaderWork.js'
+import { ServerStates } from '../server/life/milestones.js'
+import { whenReplayed } from '../server/life/replayed.js'
 import type { RaftOptions } from '../server/options/options.js'
 import type { Raft } from '../server/contract/raftServer.js'
 import type { ScanRaftOptions, ScanServer, ScanTestWiring } from '../server/scanRaft.js'
 import type { MakeRaft, Wiring } from '../server/contract/wiring.js'
+import { hasBounds } from '../sinks/snapshotPolicy.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { json } from '../wire/codec.js'
 import { presentState } from './fromNow.js'
@@ -36,9 +39,11 @@ export const createScanServer = <C, S, R>(
   const gate = new Gate({ ...config, scan, hasWorked: work.hasWorked })
   const keyedCalls = new KeyedCalls({ ...config, scan, termOfWork: work.termOfWork, server: () => gate.server })
   const parts: ScanParts = { pending, work, scan, gate, keyedCalls }
-  const raft = makeRaft(raftOptionsOf(options, config, parts), raftWiringOf(wiring, config, parts))
+  const { state$ = new ServerStates() } = wiring
+  whenReplayed(state$).subscribe(() => scan.endReplay())
+  const raft = makeRaft(raftOptionsOf(options, config, parts), raftWiringOf({ ...wiring, state$ }, config, parts))
   connect(raft, config, parts)
-  return { ...raft, ...scanMembers(raft, scan) } as ScanServer<C, S, R, C, never>
+  return { ...raft, ...scanMembers(raft, scan, config.scheduler) } as ScanServer<C, S, R, C, never>
 }
 
 interface ScanParts {
@@ -63,7 +68,7 @@ const raftOptionsOf = <C, S, R>(
     codec: options.codec ?? json<C>(),
     // With the wiring of a scan, the state machine gets bytes. It has an outcome for each command that is awaited.
     stateMachine: scan.stateMachine as StateMachine<unknown, Outcome>,
-    snapshots: { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true },
+    snapshots: { ...options.snapshots, take: scan.take, isAnnotated: true, ...(!hasBounds(options.snapshots) && { isReplayLong }) },
   }
 }
 

@@ -4,6 +4,7 @@ import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
+import { committedAtStart } from '../../../src/raft/storedCommit.js'
 import { givenAway } from '../../base/givenAway.js'
 import { raft } from '../loop/raft.js'
 import type { Protocol } from '../loop/router.js'
@@ -54,7 +55,8 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
     ...(wiring.standsAtOnce === true && { standsAtOnce: true }),
     ...((recovered.incarnation ?? null) !== null && wiring.countsTerms !== true && { drawsTerms: true }),
   }
-  const restarted = restart(id, settings, recovered, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
+  const known = { ...recovered, commitIndex: committedAtStart(id, recovered) }
+  const restarted = restart(id, settings, known, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
   return step === checkedStep ? restarted : frozen(restarted)
 }
 

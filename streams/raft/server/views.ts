@@ -6,9 +6,10 @@ import { leaderOf } from '../../../src/raft/state/server.js'
 import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
+import { StatesObservable } from '../../base/rx/states.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import type { ReadEnding } from '../sinks/reading.js'
-import { applyFrom } from './changes/applyFrom.js'
+import { applyCh } from './changes/applyCh.js'
 import { changes, type ChangesSources } from './changes/changes.js'
 import { refusedCommand } from './changes/changesError.js'
 import type { ClientSinks } from './calls/clientSinks.js'
@@ -17,7 +18,7 @@ import type { Lifecycle } from './life/lifecycle.js'
 import type { MachineSinks } from './machine/machineSinks.js'
 import { type Metrics, metricsOf } from './metrics/metrics.js'
 import type { Raft } from './contract/raftServer.js'
-import { warnOfSkippedCommands, warnOfUnseenFailure } from './life/warnings.js'
+import { warnOfUnseenFailure } from './life/warnings.js'
 import { whenCurrent, whileLeadingAt } from './life/whileLeading.js'
 
 interface ViewParts<C, R> {
@@ -29,7 +30,7 @@ interface ViewParts<C, R> {
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
-type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom' | 'whileLeading'>
+type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'whileLeading'>
 
 /** The streams of a server for its users. Subscribing only watches. */
 export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>): Views<C> => {
@@ -38,7 +39,6 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
   const { states, calls, lifecycle } = parts
   const { applied: machine, refused$, readState } = parts.machine
   const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, warn)
-  const { apply$, restore$ } = warnOfSkippedCommands(machine, refused$, warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
   const decode: ChangesSources<C>['decode'] = (index, entry) => {
     try {
@@ -51,7 +51,7 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
   const log = { state$, lifecycle, scheduler, scan, readState, readIndex, givenIndex: machine.givenIndex, decode }
   const role$ = replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag)))
   return {
-    state$: replaying(states.state$),
+    state$: new StatesObservable(states.state$.pipe(inOrder()), { scheduler }),
     role$,
     whileLeading: whileLeadingAt(
       role$,
@@ -64,11 +64,10 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
     stateMachineVersion$: replaying(
       state$.milestone$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
-    apply$: iterable(apply$),
+    apply$: applyCh(log, { ...machine, refused$ }, warn),
     changes: (how) => changes(log, how),
     ...scan?.views(log),
-    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, refused$, decode })),
-    restore$: iterable(restore$),
+    restored$: machine.restore$,
     rejected$: iterable(observed.rejected$.pipe(filterMap(reword))),
     metrics$: iterable(metrics(config, parts)),
     inspect$: withPlainSteps(iterable(states.inspect$), observed.inspect$),

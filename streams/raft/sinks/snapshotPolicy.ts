@@ -15,6 +15,7 @@ import { type Configuration, members } from '../../../src/raft/state/configurati
 import type { snapshotStore } from '../storage/snapshotStore.js'
 import type { Snapshot } from '../storage/storage.js'
 import { streamBehind } from '../storage/streamedSnapshot.js'
+import { SnapshotWait } from './snapshotWait.js'
 
 /**
  * When the log is compacted (§7), and how the snapshot for it is made.
@@ -46,7 +47,8 @@ export interface SnapshotOptions {
    */
   readonly check?: (snapshot: Snapshot) => ObservableInput<unknown>
   /**
-   * Takes a snapshot after this many applied entries. Default 100,000. If you set neither this nor `everyBytes`, the
+   * Takes a snapshot after this many applied entries. Default 100,000. It replaces the log a minute later, or after as
+   * many entries again, so that a reader that pauses loses no command. If you set neither this nor `everyBytes`, the
    * server also waits until the log is half as large as the last snapshot, so a large state does not raise the cost of
    * a write. Some members then take their snapshots up to a third sooner than others.
    */
@@ -64,8 +66,8 @@ export interface SnapshotOptions {
   readonly sink?: typeof snapshotStore
   /** @internal Reads a snapshot for a state machine that must not get all its bytes at once. */
   readonly readStored?: ((ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>) | undefined
-  /** @internal True if a restart would take long to apply the log. By default a snapshot is due then. */
-  readonly isReplayLong?: () => boolean
+  /** @internal True if a restart would take long to apply the log. A snapshot is due then. */
+  readonly isReplayLong?: (server: Server) => boolean
   /** @internal True for a `scanMachine`, whose snapshots may be annotated. */
   readonly isAnnotated?: boolean
 }
@@ -90,6 +92,8 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
    * that was away for seconds gets the commands that it missed.
    */
   readonly isTrailing?: boolean
+  /** @internal The longest time that a snapshot waits before it replaces the log. Default: it does not wait. */
+  readonly waitMs?: number
   /** @internal Reports a `take` that does not end. */
   readonly warn?: (message: string) => void
 }
@@ -101,6 +105,10 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
  * console.log(defaultSnapshots.everyEntries) // 100,000
  */
 export const defaultSnapshots = { everyEntries: 100_000, everyBytes: 64 << 20 }
+
+/** True if the program says when snapshots are taken. */
+export const hasBounds = ({ everyEntries, everyBytes }: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'> = {}): boolean =>
+  everyEntries !== undefined || everyBytes !== undefined
 
 /** The policy as a sink, and the way to offer a snapshot from outside. */
 export interface SnapshotPolicy {
@@ -126,6 +134,7 @@ export const snapshotPolicy = (options: SnapshotPolicyOptions): SnapshotPolicy =
     'scheduler',
     'maxEveryBytes',
     'isTrailing',
+    'waitMs',
     'warn',
     'take',
     'check',
@@ -150,6 +159,12 @@ const bulkyBytes = 16 << 20
 /** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
 const copiedBytes = 16 << 20
 
+const kept = (data: Uint8Array): Uint8Array =>
+  data.length <= copiedBytes && streamBehind(data) === undefined ? new Uint8Array(data) : data
+
+/** No snapshot waits once the log has this part of its limit, so that there is room for commands while it is stored. */
+const nearlyFull = 3 / 4
+
 /** A `take` is reported after this time. It is not cancelled, because a large state may need longer. */
 const longTakeMs = 60_000
 const longTake = '`take` has not given a snapshot in 60 seconds, so the log grows. If it hangs, restart the server.'
@@ -173,6 +188,8 @@ export const partOf = (id: NodeId, configuration: Configuration): number => {
   return 1 - ((1 - earliestPart) * Math.max(0, all.indexOf(id))) / Math.max(1, all.length - 1)
 }
 
+const mayTake = ({ snapshots }: Server): boolean => snapshots.taking === null && snapshots.restoring === null
+
 class Policy {
   /** Begins with the present state. */
   #state$: Observable<Server> = EMPTY
@@ -184,6 +201,7 @@ class Policy {
    */
   #tried = logIndex(0)
   #beyond = logIndex(0)
+  readonly #wait: SnapshotWait
   /** The last snapshot with such a state: it came from a leader, or was copied for a follower. */
   #bulky: SnapshotRef | null = null
   /** The followers that have taken a chunk of a snapshot, and have not caught up since. */
@@ -193,7 +211,15 @@ class Policy {
     private readonly options: SnapshotPolicyOptions,
     private readonly everyEntries: number,
     private readonly everyBytes: number,
-  ) {}
+  ) {
+    this.#wait = new SnapshotWait({
+      scheduler: options.scheduler,
+      server: () => this.#server,
+      isUrgent: (server) => this.#isUrgent(server),
+      mayStore: (server) => mayTake(server) && !this.#isLogNeeded(server),
+      store: ({ index, data }) => this.offer(index, data),
+    })
+  }
 
   readonly sink: Sink = sinkOf(
     [],
@@ -206,6 +232,7 @@ class Policy {
           this.#out = null
           this.#state$ = EMPTY
           this.#taking?.unsubscribe()
+          this.#wait.end()
         })
       }),
   )
@@ -218,9 +245,7 @@ class Policy {
     if (index <= server.log.base.index) return { _tag: 'NotNewer' }
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
     if (server.snapshots.taking !== null) return { _tag: 'Busy' }
-    const isCopied = data.length <= copiedBytes && streamBehind(data) === undefined
-    const stored = this.options.isAnnotated === true ? data : escapeMark(data)
-    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: isCopied ? new Uint8Array(stored) : stored })
+    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: kept(this.options.isAnnotated === true ? data : escapeMark(data)) })
     return { _tag: 'Taking' }
   }
 
@@ -231,8 +256,23 @@ class Policy {
   #onState(now: Server): void {
     if (this.options.isTrailing === true) this.#noteBulky(now)
     else this.#noteCatchingUp(now)
-    const isFree = this.#taking?.closed !== false
+    this.#wait.follow(now)
+    const isFree = this.#taking?.closed !== false && !this.#wait.isWaiting
     if (isFree && this.#isDue(now)) this.#taking = this.options.scheduler.schedule(this.#begin)
+  }
+
+  /**
+   * True if the log is twice as long as a snapshot needs, or nearly full. That does not count from the snapshot that
+   * waits, because each start takes a new one, and a short-lived process would store none.
+   */
+  #isUrgent(server: Server): boolean {
+    const { log, lastApplied, snapshots } = server
+    const { isReplayLong, maxEveryBytes } = this.options
+    return (
+      (this.#isLong(log, lastApplied, 2) && (hasBounds(this.options) || log.bytes >= (snapshots.current?.size ?? 0))) ||
+      log.bytes >= nearlyFull * maxEveryBytes ||
+      isReplayLong?.(server) === true
+    )
   }
 
   #noteCatchingUp({ role, log, lastApplied, settings }: Server): void {
@@ -272,15 +312,14 @@ class Policy {
   }
 
   #isDue(server: Server): boolean {
-    const { log, lastApplied, snapshots } = server
+    const { log, lastApplied } = server
     return (
       lastApplied > log.base.index &&
       lastApplied > this.#tried &&
-      snapshots.taking === null &&
-      snapshots.restoring === null &&
+      mayTake(server) &&
       (this.#isBulkySpare(server) ||
         (this.options.isTrailing === true
-          ? this.#isLong(log, lastApplied) && this.#isLong(log, this.#trailing(server), this.#isSet ? 1 : trailingPart)
+          ? this.#isLong(log, lastApplied) && this.#isLong(log, this.#trailing(server), hasBounds(this.options) ? 1 : trailingPart)
           : this.#isWorthIt(server) && !this.#isLogNeeded(server)))
     )
   }
@@ -296,18 +335,15 @@ class Policy {
   }
 
   /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */
-  #isWorthIt({ id, log, lastApplied, snapshots }: Server): boolean {
-    if (this.#isSet) return this.#isLong(log, lastApplied)
-    if (this.options.isReplayLong?.() === true) return true
+  #isWorthIt(server: Server): boolean {
+    const { id, log, lastApplied, snapshots } = server
+    if (this.options.isReplayLong?.(server) === true) return true
+    if (hasBounds(this.options)) return this.#isLong(log, lastApplied)
     if (!this.#isLong(log, lastApplied, earliestPart)) return false
     const part = partOf(id, log.configuration)
     return (
       this.#isLong(log, lastApplied, part) && log.bytes >= part * Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
     )
-  }
-
-  get #isSet(): boolean {
-    return this.options.everyEntries !== undefined || this.options.everyBytes !== undefined
   }
 
   /**
@@ -346,6 +382,7 @@ class Policy {
     const { options } = this
     const server = this.#server
     const { take: takeSnapshot } = options
+    this.#taking?.unsubscribe() // An action of RxJS's own schedulers stays open after its turn.
     if (takeSnapshot === undefined || server === null || !this.#isDue(server)) return
     const { lastApplied } = server
     this.#tried = lastApplied
@@ -358,6 +395,8 @@ class Policy {
             return this.#fail(
               `\`take\` must emit { index, data } with a whole number and a Uint8Array, not ${kindOf(index)} and ${kindOf(data)}.`,
             )
+          if (options.waitMs !== undefined && options.isTrailing !== true && index <= (this.#server?.applyingIndex ?? 0))
+            return this.#wait.begin({ index: logIndex(index), data: kept(data) }, options.waitMs)
           const upTo = options.isTrailing === true && this.#server !== null ? minIndex(index, this.#forgettable(this.#server)) : index
           if (this.offer(upTo, data)._tag === 'NotGiven')
             this.#fail(

@@ -36,7 +36,7 @@ export interface HashChecked {
 }
 
 export interface CheckingOptions<S extends HashChecked> {
-  readonly raft: Pick<Raft, 'id' | 'state$' | 'restore$' | 'propose'>
+  readonly raft: Pick<Raft, 'id' | 'state$' | 'restored$' | 'propose'>
   readonly store$: Observable<S> & { readonly value: S }
   /** True while a snapshot replaces the store. */
   readonly isRestoring: () => boolean
@@ -118,8 +118,8 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
       take(1),
     )
   }
-  // A state machine begins to read its snapshot in the turn of `restore$`.
-  const renewed$ = merge(raft.state$.pipe(take(1)), raft.restore$.pipe(switchMap(() => timer(0, scheduler))))
+  // A state machine begins to read its snapshot in the turn of `restored$`.
+  const renewed$ = merge(raft.state$.pipe(take(1)), raft.restored$.pipe(switchMap(() => timer(0, scheduler))))
   const report$ = renewed$.pipe(
     map(() => null), // `switchMap` keeps its value, and a state would keep its log.
     switchMap(() => mayHash$),

@@ -9,7 +9,6 @@ import {
   map,
   type Observable,
   type SchedulerLike,
-  switchMap,
   takeWhile,
   tap,
   timer,
@@ -17,7 +16,6 @@ import {
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { members } from '../../../src/raft/state/configuration.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { AppliedOptions } from '../../raft/sinks/applied.js'
@@ -25,7 +23,7 @@ import { shrinking } from '../../service/shrinking.js'
 import type { ServerStates } from '../../raft/server/life/milestones.js'
 import type { Raft } from '../../raft/server/contract/raftServer.js'
 import type { ReadEnding } from '../../raft/sinks/reading.js'
-import { partOf } from '../../raft/sinks/snapshotPolicy.js'
+import { earliestPart, partOf } from '../../raft/sinks/snapshotPolicy.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
@@ -59,8 +57,10 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   readonly result$: Observable<StoreResult>
   /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
   readonly countAsReplay: (reducerMs: number) => void
-  /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
-  readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'configuration$' | 'snapshot'>, state$: ServerStates) => Observable<never>
+  /** True if a restart would replay the log for too long. */
+  readonly isReplayLong: (server: Server) => boolean
+  /** Takes a snapshot at once whenever a restart would need code in order to replay the log. Emits nothing. */
+  readonly compactAfterCode: (raft: Pick<Raft, 'state$' | 'snapshot'>, state$: ServerStates) => Observable<never>
 }
 
 /** A snapshot is taken when a restart would need this long to replay the log. */
@@ -117,18 +117,21 @@ export const createStoreMachine = (
   })
   /** A state that has lost commands to newer reducers must not replace the log, which still has them. */
   const take: StoreMachine['take'] = () => (pendingSkew(machine.store$.value) === null ? machine.take() : EMPTY)
-  const boundReplay: StoreMachine['boundReplay'] = (raft, state$) => {
-    // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
-    const share$ = raft.configuration$.pipe(map((configuration) => 1 - (Math.max(0, members(configuration).indexOf(raft.id)) % 4) / 10))
-    const isLong = ({ stateBytes }: ReplicaState, share: number): boolean =>
-      appliedMs >= share * Math.max(replayMs, stateBytes / bytesPerReplayMs)
+  // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
+  const isReplayLong: StoreMachine['isReplayLong'] = (server) => {
+    const boundMs = Math.max(replayMs, machine.store$.value.stateBytes / bytesPerReplayMs)
+    return (
+      appliedMs >= earliestPart * boundMs &&
+      appliedMs >= partOf(server.id, server.log.configuration) * boundMs &&
+      !feedsLateFollower(server)
+    )
+  }
+  const compactAfterCode: StoreMachine['compactAfterCode'] = (raft, state$) => {
     const needsCode = (replica: ReplicaState): boolean =>
       supports(replica, 'changes') && replica.codeIndex > (state$.current?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, take)))
-    const isDue = (replica: ReplicaState, share: number): boolean =>
-      (isLong(replica, share) && !feedsLateFollower(state$.current!)) || needsCode(replica)
-    return share$.pipe(
-      switchMap((share) => machine.store$.pipe(filter((replica) => isDue(replica, share)))),
+    return machine.store$.pipe(
+      filter(needsCode),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), snapshotRetryMs, scheduler))),
       ignoreElements(),
     )
@@ -140,7 +143,7 @@ export const createStoreMachine = (
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
-  return { ...machine, stateMachine, take, result$, readIndexOf, check, write, countAsReplay, boundReplay }
+  return { ...machine, stateMachine, take, result$, readIndexOf, check, write, countAsReplay, isReplayLong, compactAfterCode }
 }
 
 /** The state of a sweep holds the rows that later entries replace. So the wait ends after this many bytes of them. */

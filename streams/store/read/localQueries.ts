@@ -13,7 +13,7 @@ import { checkedNowOf } from '../lead/clockCheck.js'
 import { awaitReadIndex } from './linearizableReads.js'
 import type { QueriedStore, QueryAs, StoreQueries } from './queries.js'
 import { firstLiveValue, validQueryKey } from './queryError.js'
-import { untilStopped, withoutRepeats } from './stateReader.js'
+import { statesUntilStopped, withoutRepeats } from './stateReader.js'
 import { shallow } from './shallow.js'
 import { type QueryWatch, unwatchedQuery } from '../codeMonitor.js'
 import { messageOf } from '../../../src/thrown.js'
@@ -67,7 +67,7 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
         subscriber.add(() => computations.unsubscribe(emit))
         emit()
       })
-    return untilStopped(computations$.pipe(switchMap(follow), withoutRepeats<QueryResult<unknown>>(isSameResult)), stopped$)
+    return statesUntilStopped(computations$.pipe(switchMap(follow), withoutRepeats<QueryResult<unknown>>(isSameResult)), stopped$, store)
   }
 
   const query = async (one: AnyQuery, args?: unknown, options: QueryAs<unknown> & WaitOptions = {}): Promise<unknown> => {

@@ -15,6 +15,7 @@ import {
 import { fn } from '../../../src/options/checks.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
+import { StatesObservable, type StatesOptions } from '../../base/rx/states.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { createPredictor } from '../dispatch/optimistic.js'
 import type { Outbox } from '../dispatch/outbox.js'
@@ -53,8 +54,8 @@ export const externalStore = <T>(value$: Observable<T>, getState: () => T, initi
 /** The state as a server or a page has it. Subscribing only watches. */
 export interface StateReader<S> extends ExternalStore<S> {
   /**
-   * Emits the committed state of this server or page, at once and at each change. It begins with the initial state, and
-   * may lag behind the leader.
+   * Emits the committed state of this server or page, at once and at each change. It may lag behind the leader. A
+   * page begins with the initial state. A server begins with all that it knew to be committed at its start.
    */
   readonly state$: IterableObservable<S>
   /**
@@ -79,10 +80,12 @@ export interface StateReader<S> extends ExternalStore<S> {
   readonly optimistic: ExternalStore<S>
 }
 
-export interface StateReaderOptions<R> {
+export interface StateReaderOptions<R> extends StatesOptions {
   readonly store$: BehaviorSubject<R>
   /** The same without the rows of queries, at a page. */
   readonly received$?: BehaviorSubject<R>
+  /** At a server: emits once it has replayed its log, and replays that. The streams show no state before. */
+  readonly replayed$?: Observable<unknown>
   readonly stopped$: Observable<unknown>
   readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unapplied'>
   readonly rootReducer: RootReducer
@@ -105,6 +108,8 @@ interface VersionedState {
 export const createStateReader = <R extends VersionedState>({
   store$,
   received$ = store$,
+  replayed$,
+  hiddenBytes,
   stopped$,
   outbox,
   rootReducer,
@@ -133,17 +138,19 @@ export const createStateReader = <R extends VersionedState>({
     filter((version) => version > 0),
     distinctUntilChanged(),
   )
+  const shown = <T>(value$: Observable<T>): IterableObservable<T> =>
+    statesUntilStopped(replayed$?.pipe(mergeMap(() => value$)) ?? value$, stopped$, { scheduler, hiddenBytes })
   return {
     getVersion: () => store$.value.version || null,
-    version$: untilStopped(version$, stopped$),
-    state$: untilStopped(state$, stopped$),
+    version$: shown(version$),
+    state$: shown(state$),
     select: (part, isEqual = shallow) => {
       fn('select', part)
-      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats(isEqual) : distinctUntilChanged(isEqual)), stopped$)
+      return shown(state$.pipe(map(part), isEqual === shallow ? withoutRepeats(isEqual) : distinctUntilChanged(isEqual)))
     },
     ...externalStore(state$, () => stateOf(store$.value), forReaders(initial)),
     optimistic: externalStore(optimistic$, getOptimistic, forReaders(initial)),
-    optimistic$: untilStopped(optimistic$, stopped$),
+    optimistic$: shown(optimistic$),
   }
 }
 
@@ -162,3 +169,10 @@ export const withoutRepeats =
 /** The stream, until the server or the page has stopped. */
 export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
   new IterableObservable(stream$.pipe(takeUntil(stopped$)).pipe(inOrder()))
+
+/** The same for a stream of states, of which a stalled `for await` needs only the newest. */
+export const statesUntilStopped = <T>(
+  state$: Observable<T>,
+  stopped$: Observable<unknown>,
+  options: StatesOptions,
+): IterableObservable<T> => new StatesObservable(state$.pipe(takeUntil(stopped$)).pipe(inOrder()), options)

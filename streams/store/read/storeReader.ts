@@ -83,10 +83,12 @@ export const createStoreReader = (options: StoreReaderOptions): StoreReader<Stat
     mergeMap(({ changes }) => changes.map(toPublicChange)),
   )
   const maxBytes = (): number => Math.max(minBacklogLimit, (store$.value.maxStateBytes ?? 0) / 2)
+  const changedBytes = (): number => store$.value.changes.reduce(addFootprint, 0)
   return {
-    ...createStateReader(options),
+    // The rows of a table are hidden in it.
+    ...createStateReader({ ...options, hiddenBytes: changedBytes }),
     patches$: new BoundedBacklog(untilStopped(change$, stopped$), (change) => footprints.get(change) ?? 0, maxBytes),
     // A list shares all but the latest changes with the one before it.
-    history$: new BoundedBacklog(untilStopped(history$, stopped$), () => store$.value.changes.reduce(addFootprint, 0), maxBytes),
+    history$: new BoundedBacklog(untilStopped(history$, stopped$), changedBytes, maxBytes),
   }
 }

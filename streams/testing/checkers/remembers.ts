@@ -1,9 +1,10 @@
+import { voterSets } from '../../../src/raft/state/configuration.js'
 import type { CheckOf } from './checker.js'
 import { Moved } from './moved.js'
 
 /**
  * I9: term, vote and log never go back, not even at a restart if the disk had acknowledged them. commitIndex,
- * `applyingIndex` and `lastApplied` go back only at a restart.
+ * `applyingIndex` and `lastApplied` go back only at a restart. A restart raises commitIndex only at an only voter.
  *
  * @example
  * server.inspect$.pipe(checking(remembers)).subscribe(({ message }) => alarm(message))
@@ -21,6 +22,8 @@ export const remembers: CheckOf = (record) => ({
         return `${id} restarts in term ${before.currentTerm}; its disk had acknowledged term ${term}`
       if (before.currentTerm === term && vote !== null && before.votedFor !== vote)
         return `${id} restarts with vote ${before.votedFor ?? '-'} in term ${term}; its disk had acknowledged a vote for ${vote}`
+      if (before.commitIndex > Math.max(former.commitIndex, before.log.base.index) && voterSets(before.log.configuration).flat().length > 1)
+        return `${id} restarts with commitIndex ${before.commitIndex}; it knew only ${former.commitIndex} to be committed`
       const { index } = former.writeProgress
       if (index > before.log.base.index && before.log.termAt(index) !== former.log.termAt(index) && index > former.log.base.index)
         return `${id} restarts without entry ${index}/${former.log.termAt(index) ?? '-'}, which its disk had acknowledged`

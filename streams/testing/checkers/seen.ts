@@ -19,9 +19,9 @@ export type Seen<R = unknown> =
   | ({ readonly _tag: 'Answered' } & Answer<R>)
   /** A client got its answer. The state machine of that server must have `Answered` before. */
   | ({ readonly _tag: 'Acknowledged' } & Acknowledged<R>)
-  /** A watcher got the command at `index`: `apply$`, `applyFrom`. */
+  /** A watcher got the command at `index`: a `Command` of `apply$`. */
   | { readonly _tag: 'Watched'; readonly watcher: string; readonly index: number }
-  /** A watcher begins after `index`, or its server began with a snapshot of that index: `restore$`. */
+  /** A watcher begins after `index`, or its server began with a snapshot of that index: a `State` of `apply$`. */
   | { readonly _tag: 'WatchedFrom'; readonly watcher: string; readonly index: number }
   /** All faults of disks, network and processes are over, and no new fault follows. */
   | { readonly _tag: 'Healed'; readonly at: number }

@@ -22,7 +22,7 @@ import type { MarbleStreams } from './streams.js'
  *   n1 role     f----c-L------
  *   n1 answer   -----------x--
  *   n2 loud     ------------X-
- * `, { rows: { loud: ({ apply$ }) => apply$.pipe(map(({ command }) => String(command).toUpperCase())) } })
+ * `, { rows: { loud: ({ apply$ }) => apply$.pipe(map((it) => ('command' in it ? String(it.command).toUpperCase() : 'S'))) } })
  * marbles(`
  *   numbers     --a--b--|
  *   doubled     --b--c--|

@@ -18,7 +18,7 @@ export class Register implements Program {
     const { stateMachine, take } = this
     return createWiredRaft(
       { ...parts, codec: utf8, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries, take } }) },
-      { countsTerms: true },
+      { countsTerms: true, compactsAtOnce: true },
     )
   }
 

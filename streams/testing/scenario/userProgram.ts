@@ -106,11 +106,10 @@ export class UserProgram implements Program {
     this.emit({ _tag: 'Emitted', row, marble })
   }
 
-  private watch({ id, role$, apply$, restore$, stopped$ }: UserServer): void {
+  private watch({ id, role$, apply$, stopped$ }: UserServer): void {
     const { run, reports } = this
     run.add(role$.subscribe((role) => reports.next('role', id, role)))
-    run.add(apply$.subscribe(({ command }) => this.draw('apply', marbleOf(command))))
-    run.add(restore$.subscribe(() => this.draw('apply', 'S')))
+    run.add(apply$.subscribe((given) => this.draw('apply', given._tag === 'Command' ? marbleOf(given.command) : 'S')))
     run.add(
       stopped$.subscribe((reason) => {
         this.emit({ _tag: 'Stopped' })

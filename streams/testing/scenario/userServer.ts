@@ -37,7 +37,7 @@ export const createUserServer = (options: MarbleCluster, parts: ServerParts, eve
   const lastCommand = options.codec === undefined ? scanMachine<unknown, unknown>((_, command) => command, 0) : undefined
   const stateMachine = made?.stateMachine ?? options.stateMachine ?? lastCommand
   const common = { ...parts, codec: options.codec ?? json() }
-  const wiring = { keepsIndexes: true, countsTerms: true, warn: (message: string) => warnOnce(options, message) }
+  const wiring = { keepsIndexes: true, countsTerms: true, compactsAtOnce: true, warn: (message: string) => warnOnce(options, message) }
   if (isScanMachine(stateMachine))
     return createWiredRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) }, wiring) as UserServer
   if (everyEntries !== null && made === undefined)

@@ -1,4 +1,3 @@
-import { LogCompacted } from '../../raft/server/changes/applyFrom.js'
 import { WatchInOrder } from '../checkers/watchInOrder.js'
 import type { SimulationContext } from './context.js'
 import { oneOf } from './random.js'
@@ -26,20 +25,18 @@ export class Watcher {
     this.followAt(oneOf(this.random, candidates))
   }
 
-  /** It skips only the commands that the stream says it cannot give. */
+  /** It skips only what it has from a former server, and the commands for which it gets a `State`. */
   private followAt(server: SimulatedServer): void {
     const { observer } = this.context
     const { raft, id } = server
-    raft!.applyFrom(this.watch.next).subscribe({
-      next: ({ index }) => {
-        const wrong = this.watch.see(index)
+    const first = this.watch.next
+    raft!.apply$.subscribe({
+      next: ({ _tag, index }) => {
+        if (_tag === 'State') return this.watch.skip(index)
+        const wrong = index < first ? null : this.watch.see(index)
         if (wrong !== null) observer.fail(this.watch.name, `at ${id}: ${wrong}`)
       },
-      error: (error: unknown) => {
-        if (!(error instanceof LogCompacted)) return observer.fail(this.watch.name, `at ${id}: ${String(error)}`)
-        this.watch.skip(error.snapshotIndex)
-        this.followAt(server)
-      },
+      error: (error: unknown) => observer.fail(this.watch.name, `at ${id}: ${String(error)}`),
       complete: () => observer.attempt(() => this.later()),
     })
   }

@@ -76,7 +76,7 @@ export const raftRows = (raft: Raft<unknown, unknown, never>): Table['rows'] => 
   kill: byOpening,
   snapshot: 'The state machine takes its own snapshots.',
   ...streamsOf(raft, 'state$', 'role$', 'leader$', 'configuration$', 'stateMachineVersion$'),
-  ...streamsOf(raft, 'apply$', 'restore$', 'rejected$', 'metrics$', 'inspect$', 'stopped$'),
+  ...streamsOf(raft, 'apply$', 'restored$', 'rejected$', 'metrics$', 'inspect$', 'stopped$'),
   'state$ with for await': () => firstOf(raft.state$),
   readIndex: () => refusable(raft.readIndex(lasting).result()),
   'readIndex given up': () => refusable(raft.readIndex(givenUp()).result()),
@@ -92,7 +92,6 @@ export const raftRows = (raft: Raft<unknown, unknown, never>): Table['rows'] => 
     ),
   whileLeading: () => briefly(raft.whileLeading(NEVER)),
   changes: () => briefly(raft.changes(lasting)),
-  applyFrom: () => briefly(raft.applyFrom(present(raft.state$)!.lastApplied + 1)),
 })
 
 export const replicaRows = async (replica: Replica): Promise<Table['rows']> => {

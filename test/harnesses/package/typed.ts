@@ -6,9 +6,9 @@ const servers: ReadonlyArray<Raft<string, undefined>> = cluster.map((id) =>
   createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), codec: utf8 }),
 )
 
-servers[0]?.apply$.subscribe(({ index, command }) => {
-  const position: number = index
-  const text: string = command
+servers[0]?.apply$.subscribe((given) => {
+  const position: number = given.index
+  const text: string = given._tag === 'Command' ? given.command : ''
   return [position, text]
 })
 

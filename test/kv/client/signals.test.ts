@@ -3,6 +3,7 @@ import { firstValueFrom, lastValueFrom } from 'rxjs'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage, VirtualScheduler } from '../../../streams/index.js'
 import { type Client, createClient, createKvServer, json, memoryTransport, namespace, valuesOf } from '../../../streams/kv.js'
+import { commandsFromNow } from '../../given.js'
 
 const service = () => {
   const scheduler = new VirtualScheduler()
@@ -39,7 +40,7 @@ describe('a signal of a client', () => {
     const { server, client, done } = service()
     await done(client.put('a', '0'))
     const controller = new AbortController()
-    server.raft.apply$.subscribe(() => controller.abort('why'))
+    commandsFromNow(server.raft).subscribe(() => controller.abort('why'))
     await expect(done(client.put('a', '1', { signal: controller.signal }))).rejects.toMatchObject({ mayBeApplied: true, cause: 'why' })
   })
 

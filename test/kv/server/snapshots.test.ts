@@ -106,7 +106,7 @@ describe('a cluster that takes snapshots', () => {
     const before = stores(cluster)
     for (const id of ids) cluster.crash(id)
     for (const id of ids) cluster.start(id)
-    const restored = ids.map((id) => record(cluster.server(id).raft.restore$))
+    const restored = ids.map((id) => record(cluster.server(id).raft.restored$))
     cluster.run(2_000)
     expect(stores(cluster)).toEqual(before)
     expect(restored.map(({ values }) => values.length)).toEqual([1, 1, 1])

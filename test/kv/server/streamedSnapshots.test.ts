@@ -36,7 +36,7 @@ it('a large store goes to the disk in pieces, and a restart and a follower read 
   for (const id of [leader.id, other]) cluster.server(id).shrink().subscribe()
   cluster.run(500)
   cluster.crash(other)
-  const restored = [away, other].map((id) => record(cluster.start(id).raft.restore$))
+  const restored = [away, other].map((id) => record(cluster.start(id).raft.restored$))
   cluster.run(5_000)
 
   expect(restored.map(({ values }) => values[0]!.data.length > 17 << 20)).toEqual([true, true])

@@ -9,6 +9,7 @@ import { table } from '../../../streams/store.js'
 import { erasureAfterRestart, restartInOutage } from '../../harnesses/mutations/scenarios/restarts.js'
 import { withoutElection } from '../withoutElection.js'
 import { Machine, type Note, notesWith, restartFile } from './virtualReplica.js'
+import { commandsOf, snapshotsOf } from '../../given.js'
 
 /** A machine whose replica has closed with twenty rows. Raft's snapshot has the first of them, unless `isYoung`. */
 const closedMachine = async (isYoung = false, shared = {}) => {
@@ -59,10 +60,12 @@ describe('a restart snapshot', () => {
     expect([await close(), machine.restartFiles()]).toEqual([{ _tag: 'Closed' }, []])
   })
 
-  it('leaves restore$ all bytes of the snapshot of Raft', async () => {
+  it('gives apply$ all bytes of the snapshot of Raft', async () => {
     const machine = await closedMachine()
     const texts: string[] = []
-    const { read } = await machine.open({}, ({ raft }) => raft.restore$.subscribe(({ data }) => texts.push(Buffer.from(data).toString())))
+    const { read } = await machine.open({}, ({ raft }) =>
+      snapshotsOf(raft).subscribe(({ data }) => texts.push(Buffer.from(data).toString())),
+    )
     await read()
     expect(texts).toEqual([expect.stringMatching(/^\{"format":2,.*Zoë.*\n\n$/s)])
   })
@@ -247,8 +250,7 @@ describe('the stored hash of a table', () => {
   ])('that is wrong stops its own server once, and is then computed anew: %s', async (_, edit) => {
     const right = await hashOf(await (await closedMachine()).open())
     const machine = await editedMachine(edit)
-    const { store } = await machine.open()
-    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
+    await expect(machine.open()).rejects.toMatchObject({ message: expect.stringContaining('rows of notes') })
     const again = await machine.open()
     await machine.run(5_000)
     expect(await hashOf(again)).toEqual(right)
@@ -260,8 +262,7 @@ describe('the stored hash of a table', () => {
     ['no JSON', '"text":"é', '"text"?"é'],
   ])('finds a row with %s, and the next start heals it by a replay', async (_, right, wrong) => {
     const machine = await editedMachine((text) => text.replace(right, wrong))
-    const { store } = await machine.open()
-    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
+    await expect(machine.open()).rejects.toMatchObject({ message: expect.stringContaining('rows of notes') })
     const { read } = await machine.open()
     expect([...(await read())]).toEqual([...(await (await (await closedMachine()).open()).read())])
   })
@@ -273,7 +274,7 @@ describe('the stored hash of a table', () => {
     const machine = await editedMachine((snapshot) => enlarged(snapshot).replace('"text":"é', `"text":"${text}`))
     let log = ''
     const { write } = await machine.open({ hashCheckMs: 100 }, ({ raft }) =>
-      raft.apply$.subscribe(({ command }) => (log += Buffer.from(command).toString())),
+      commandsOf(raft).subscribe(({ command }) => (log += Buffer.from(command).toString())),
     )
     await write(1)
     await machine.run(500)
@@ -296,8 +297,7 @@ describe('the stored hash of a table', () => {
 
   it('is compared too while an outvoted replica serves no state', async () => {
     const machine = await outvotedMachine((text) => text.replace('"text":"é', '"text":"è'))
-    const { store } = await machine.open()
-    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
+    await expect(machine.open()).rejects.toMatchObject({ message: expect.stringContaining('rows of notes') })
   })
 
   it('is ignored if it comes from another server', async () => {
@@ -312,8 +312,7 @@ describe('a stored index', () => {
 
   it('that is wrong stops its own server once, and is then built anew', async () => {
     const machine = await withWrongIndex()
-    const { store } = await machine.open()
-    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('owner of notes') })
+    await expect(machine.open()).rejects.toMatchObject({ message: expect.stringContaining('owner of notes') })
     const again = await machine.open()
     await machine.run(5_000)
     expect((await again.read()).by('owner', 'Zoë').size).toBe(10)

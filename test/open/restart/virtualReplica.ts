@@ -85,7 +85,7 @@ export class Machine {
     }
     const replayed: unknown[] = []
     const watchedStore: typeof storeOf<{ notes: typeof notes }> = (given, wiring) => {
-      const made = storeOf(given, wiring)
+      const made = storeOf(given, { ...wiring, shared: { ...wiring.shared, compactsAtOnce: true } })
       made.internals.replica$.subscribe(({ changes }) => replayed.push(...changes.flatMap(({ command }) => command ?? [])))
       scheduler.schedule(() => onCreated?.(made.store))
       return made

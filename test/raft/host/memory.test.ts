@@ -8,6 +8,7 @@ import type { Founders } from '../../../streams/raft/storage/hostStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { seededRandom } from '../../virtualTime.js'
+import { appliedTexts } from '../../given.js'
 
 const ids = ['n1', 'n2', 'n3']
 
@@ -35,11 +36,6 @@ const valueOf = <A>(source: { subscribe(next: (value: A) => void): unknown }): A
 }
 
 const leaderOf = (servers: ReadonlyArray<Raft<string>>): Raft<string> => servers.find(({ role$ }) => valueOf(role$) === 'Leader')!
-const commandsOf = (server: Raft<string>): ReadonlyArray<string> => {
-  const commands: string[] = []
-  server.applyFrom(1).subscribe(({ command }) => commands.push(command))
-  return commands
-}
 
 describe('a host in memory', () => {
   it('runs groups with logs of their own', () => {
@@ -48,7 +44,7 @@ describe('a host in memory', () => {
     run(2_000)
     groups.forEach((servers, i) => void leaderOf(servers).propose(`for ${i}`))
     run(500)
-    expect(groups.map((servers) => servers.map(commandsOf))).toEqual([0, 1, 2].map((i) => ids.map(() => [`for ${i}`])))
+    expect(groups.map((servers) => servers.map(appliedTexts))).toEqual([0, 1, 2].map((i) => ids.map(() => [`for ${i}`])))
   })
 
   it('notifies only the group whose server is away', () => {
@@ -95,7 +91,7 @@ describe('a host in memory', () => {
     expect(valueOf(back.state$)!.incarnation).not.toBe(former)
     leaderOf(servers).changeMembership({ remove: [ids[away]!], add: [ids[away]!] })
     run(2_000)
-    expect(commandsOf(back)).toEqual(['kept'])
+    expect(appliedTexts(back)).toEqual(['kept'])
   })
 
   it.each([-1, 0.5, 2 ** 32])('refuses the group %p', (group) => {

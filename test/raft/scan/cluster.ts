@@ -4,7 +4,7 @@ import { map, mergeMap, of, timer } from 'rxjs'
 import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry } from '../../../src/raft/state/entry.js'
-import { createRaft, json, memoryStorage, type scanMachine, type ScanRaft } from '../../../streams/index.js'
+import { createRaft, json, memoryStorage, type scanMachine, type ScanServer } from '../../../streams/index.js'
 import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { reporting } from '../../../streams/raft/server/members/reports.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
@@ -17,21 +17,25 @@ import { virtualTime } from '../../virtualTime.js'
 import { persist } from '../servers.js'
 import { now } from '../server/cluster.js'
 
-export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
+export type Server = ScanServer<unknown, unknown, unknown, unknown, unknown>
 /** The last event of a proposal, also if that is its error. */
 export type ScanEnding = ProposalProgress | Declined<unknown> | Threw
 
 export const ids = ['n1', 'n2', 'n3']
 
 export type Create = (options: { readonly network: Network; readonly logWarning: (message: string) => void }) => Server
-/** Former releases read their log from the options. */
-export const thisRelease: Create = ({ logWarning: warn, ...options }) => createWiredRaft(options as never, { warn }) as Server
+/** Former releases read their log from the options. A snapshot does not wait, so that a few commands cause one. */
+export const thisRelease: Create = ({ logWarning: warn, ...options }) =>
+  createWiredRaft(options as never, { warn, compactsAtOnce: true }) as Server
+
+/** A server whose snapshots wait, as those of `createRaft` do. */
+export const withWaitingSnapshots: Create = ({ logWarning: warn, ...options }) => createWiredRaft(options as never, { warn }) as Server
 
 /** A server that hands over by conditions and reports, as with `openRaft`. */
 export const asReplica =
   (conditions = new Conditions()): Create =>
   ({ logWarning: warn, ...options }) =>
-    createWiredRaft(options as never, { warn, conditions, handOver: { reporting: reporting() } }) as Server
+    createWiredRaft(options as never, { warn, conditions, compactsAtOnce: true, handOver: { reporting: reporting() } }) as Server
 
 /** This build, or the build of a former release. */
 export interface Library {

@@ -10,6 +10,7 @@ import { lacksOutcome } from '../../../src/raft/annotated.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { scanCluster } from './cluster.js'
+import { commandsOf, snapshotsOf } from '../../given.js'
 
 const thrice = <T>(value: T) => [value, value, value]
 const print = (change: Change<unknown>) => (change._tag === 'Command' ? change.command : { state: json().decode(change.data) })
@@ -26,9 +27,10 @@ describe('an upgrade from cluster version 5', () => {
     writeWithoutOutcomes([1, 500, 2])
     deploy({ stateMachine: buggy })
     const changes = seen(servers[1]!.changes(), print)
+    const commands = seen(commandsOf(servers[1]!), ({ command }) => command)
     run(10)
     expect(changes).toEqual([1, 2, { state: 3 }])
-    expect(seen(servers[1]!.applyFrom(1), ({ command }) => command)).toEqual([1, 500, 2])
+    expect(commands).toEqual([1, 500, 2])
     deploy({ stateMachine: mended })
     expect(values()).toEqual(thrice(3))
   })
@@ -221,7 +223,7 @@ describe('a member without the scanMachine', () => {
     const { deploy, send, servers, scheduler, stops } = scanCluster()
     const echo: StateMachine<number> = concatMap(({ index, command }) => of({ index, result: command }).pipe(delay(30, scheduler)))
     deploy((i) => ({ ...small, codec: json(), stateMachine: [text, undefined, echo][i] }))
-    const applied = seen(servers[1]!.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(servers[1]!), ({ command }) => command)
     const changes = seen(servers[2]!.changes(), print)
     expect(send(2, [1, 2_000, -1, 3], 3_000)).toMatchObject([1, 2_000, -1, 3].map((result) => ({ result })))
     expect([applied, changes, stops]).toEqual([[1, 2_000, -1, 3], [1, 2_000, 3], []])
@@ -233,7 +235,7 @@ describe('a member without the scanMachine', () => {
     servers[2]!.kill()
     send(0, [1, 2, 3], 1_000)
     const check = ({ data }: { data: Uint8Array }) => of(json().decode(data))
-    const restored = seen(start(2, { codec: json(), snapshots: { check } }).restore$, ({ data }) => json().decode(data))
+    const restored = seen(snapshotsOf(start(2, { codec: json(), snapshots: { check } })), ({ data }) => json().decode(data))
     run(1_000)
     expect(restored).toEqual([6])
   })
@@ -245,7 +247,7 @@ it.each([[undefined], [scanMachine((count: number) => count + 1, 0)]])(
     const { deploy, send, servers } = scanCluster()
     deploy({ codec: bytes, stateMachine })
     const forged = annotate(Kind.State, new Uint8Array(0), json().encode({ state: 7 }))
-    const applied = seen(servers[2]!.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(servers[2]!), ({ command }) => command)
     expect(send(1, [forged])).toMatchObject([{ _tag: 'Applied', result: stateMachine && 1 }])
     expect(applied).toEqual([forged])
   },

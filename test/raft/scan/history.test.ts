@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import { scanMachine } from 'rxraft'
 import { logIndex } from '../../../src/raft/ids.js'
 import { firstReplica, type Replica } from '../../../src/scan/replica.js'
-import { unsharedBytes } from '../../../src/scan/unshared.js'
+import { unsharedBytes } from '../../../src/unshared.js'
 import { History } from '../../../streams/raft/scan/history.js'
 import { userCodeOf } from '../../../streams/raft/scan/userCode.js'
 

@@ -98,7 +98,6 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
     })
     let index = 0
     server.apply$.subscribe((msg) => (index = msg.index))
-    server.restore$.subscribe((snapshot) => (index = snapshot.index))
     server.value$.subscribe((value) => {
       const { bookings, text } = value as Ledger
       const state = `${String(bookings)} ${text}`

@@ -4,6 +4,7 @@ import { catchError, map, type Observable } from 'rxjs'
 import { type Change, type ChangesError, json, scanMachine } from 'rxraft'
 import { seen } from '../server/cluster.js'
 import { scanCluster } from './cluster.js'
+import { commandsOf } from '../../given.js'
 
 const print = (change: Change<unknown>) => (change._tag === 'Command' ? change.command : { state: json().decode(change.data) })
 const commandsIn = (message$: Observable<{ command: unknown }>) => seen(message$, ({ command }) => command)
@@ -18,24 +19,24 @@ describe('a command that the codec refuses', () => {
     const server = servers[1]!
     const read = () => [
       seen(server.changes(), print),
-      commandsIn(server.applyFrom(1)),
       seen(server.changes().pipe(catchError((error: unknown) => server.changes({ after: (error as ChangesError).position }))), print),
-      commandsIn(server.applyFrom(1).pipe(catchError((error: unknown) => server.applyFrom((error as ChangesError).index! + 1)))),
     ]
     const live = read()
     send(0, [1, '2', 3])
     const replayed = read()
     run(10)
-    expect(live.map(String)).toEqual(['1,#', '1,#', '1,3', '1,3'])
+    expect(live.map(String)).toEqual(['1,#', '1,3'])
     expect([replayed, stops, warnings]).toEqual([live, [], []])
   })
 
   it.each([stateMachine, undefined])('is left out of apply$, with one warning (%#)', (machine) => {
-    const { deploy, send, servers, stops, warnings } = scanCluster()
+    const { deploy, send, servers, run, stops, warnings } = scanCluster()
     deploy((i) => (i === 1 ? { ...strict, stateMachine: machine } : { stateMachine }))
-    const applied = commandsIn(servers[1]!.apply$)
+    const applied = commandsIn(commandsOf(servers[1]!))
     send(0, [1, '2', '3', 4])
-    expect([applied, stops, warnings]).toEqual([[1, 4], [], [expect.stringContaining('apply$ leaves out')]])
+    const late = commandsIn(commandsOf(servers[1]!))
+    run(10)
+    expect([applied, late, stops, warnings]).toEqual([[1, 4], [1, 4], [], [expect.stringContaining('apply$ leaves out')]])
   })
 
   it('stops the server if it has no outcome', () => {
@@ -49,7 +50,7 @@ describe('a command that the codec refuses', () => {
     const { deploy, send, servers, stops } = scanCluster()
     const own = map(({ index }: { index: number }) => ({ index, result: null }))
     deploy((i) => (i === 1 ? { ...strict, stateMachine: own } : { stateMachine }))
-    commandsIn(servers[1]!.apply$)
+    commandsIn(commandsOf(servers[1]!))
     send(0, ['2'])
     expect(stops).toEqual([expect.stringMatching(/^n2.*cannot be decoded/)])
   })

@@ -5,6 +5,7 @@ import * as t from 'io-ts'
 import { z } from 'zod'
 import { type Codec, createRaft, json, leaderAmong, ReducerError, type ScanMachine, scanMachine } from '../../../streams/index.js'
 import { cluster, now, seen } from '../server/cluster.js'
+import { snapshotsOf } from '../../given.js'
 
 type Accounts = Record<string, number>
 const ledger = scanMachine((accounts: Accounts, { to, cents }: { to: string; cents: number }) => {
@@ -43,7 +44,7 @@ describe('a server with a scanMachine', () => {
       leader.propose(1)
       run(20)
     }
-    const restores = seen(servers[2].restore$)
+    const restores = seen(snapshotsOf(servers[2]))
     network.heal()
     servers[1].kill()
     const restarted = start('n2')
@@ -126,6 +127,7 @@ describe('a server with a scanMachine', () => {
     for (let i = 0; i < 6; i++) leader.propose(1_000)
     run(100)
     expect([...new Set(applied)]).toEqual([1, 2, 3, 4, 5, 6, 7])
+    run(60_000) // The snapshot waits.
     expect(now(leader.state$)!.log.base.index).toBeGreaterThanOrEqual(6)
   })
 

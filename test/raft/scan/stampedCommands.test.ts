@@ -4,6 +4,7 @@ import { json, scanMachine } from 'rxraft'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { now, seen } from '../server/cluster.js'
 import { type Create, scanCluster, thisRelease } from './cluster.js'
+import { commandsFromNow } from '../../given.js'
 
 interface Item {
   text: string
@@ -52,7 +53,7 @@ const asFormerFollower: Create = ({ network, ...options }) =>
 
 it.each([0, 1])('the log holds the edit of a command in place of a long result, if server %i proposes', (i) => {
   const { propose, warnings, servers } = stamping(withStamp)
-  const commands = seen(servers[2]!.apply$, ({ command }) => command)
+  const commands = seen(commandsFromNow(servers[2]!), ({ command }) => command)
   const { results, bytes } = propose(i)
   expect(results).toEqual(stamped())
   expect(bytes).toBeLessThan(250)

@@ -3,8 +3,9 @@ import { map, take } from 'rxjs'
 import { printStep } from '../../../src/raft/print.js'
 import { leaderAmong } from '../../../streams/raft/server/leaderAmong.js'
 import { alone, cluster, leading, now, seen, type Server, story } from './cluster.js'
+import { commandsOf } from '../../given.js'
 
-const commands = (server: Server): string[] => seen(server.apply$, ({ index, command }) => `${index} ${command}`)
+const commands = (server: Server): string[] => seen(commandsOf(server), ({ index, command }) => `${index} ${command}`)
 const numbered = (from: number, count: number): string[] => Array.from({ length: count }, (_, i) => `${from + i} c${i}`)
 
 describe('three servers', () => {
@@ -106,7 +107,7 @@ describe('three servers', () => {
 })
 
 describe('apply$', () => {
-  it('has each command once, in order, from the subscription on', () => {
+  it('has each command once, in order, also those before the subscription', () => {
     const { elect, run } = cluster()
     const { leader, followers } = elect()
     leader.propose('early')
@@ -114,43 +115,32 @@ describe('apply$', () => {
     const applied = commands(followers[0]!)
     for (let i = 0; i < 5; i++) leader.propose(`c${i}`)
     run(500)
-    expect(applied).toEqual(numbered(3, 5))
+    expect(applied).toEqual(['2 early', ...numbered(3, 5)])
   })
 
-  it('applyFrom begins at its index, without gap or duplicate, at any time', () => {
+  it('gives each subscriber every command once, whenever it comes', () => {
     const { lead, run } = alone()
     const server = lead()
-    const from = (index: number): string[] => seen(server.applyFrom(index), ({ index, command }) => `${index} ${command}`)
-    const before = [from(0), from(4), from(99)]
+    const before = commands(server)
     const within: string[][] = []
-    // The call comes while the command is being applied, before and after other listeners.
-    server.apply$.subscribe(({ index }) => {
-      if (index === 3) within.push(from(0), from(3), from(4))
-    })
+    // The subscription is made while a command is being applied.
+    server.apply$.subscribe(({ index }) => index === 3 && within.push(commands(server)))
     for (let i = 0; i < 6; i++) server.propose(`c${i}`)
     run(10)
-    const after = [from(0), from(4), from(99)]
+    const after = commands(server)
     server.propose('c6')
     run(10)
-    const all = numbered(2, 7)
-    expect(before).toEqual([all, all.slice(2), []])
-    expect(within).toEqual([all, all.slice(1), all.slice(2)])
-    expect(after).toEqual([all, all.slice(2), []])
+    expect([before, ...within, after]).toEqual(Array(3).fill(numbered(2, 7)))
   })
 
-  it('applyFrom gives only as many commands as are taken', () => {
+  it('gives only as many commands of the log as are taken', () => {
     const { lead, run } = alone()
     const server = lead()
     for (let i = 0; i < 6; i++) server.propose(`c${i}`)
     run(10)
-    expect(
-      seen(
-        server.applyFrom(3).pipe(
-          take(2),
-          map(({ index }) => index),
-        ),
-      ),
-    ).toEqual([3, 4, '|'])
+    const indexes = seen(server.apply$.pipe(take(2)), ({ index }) => index)
+    run(10)
+    expect(indexes).toEqual([2, 3, '|'])
   })
 })
 
@@ -160,7 +150,7 @@ describe('proposing', () => {
     const { leader } = elect()
     const applied = commands(leader)
     const stories: string[][] = []
-    leader.apply$.subscribe(({ command }) => {
+    commandsOf(leader).subscribe(({ command }) => {
       if (command.length < 4) stories.push(story(leader.propose(`${command}i`)))
     })
     leader.propose('h')

@@ -38,6 +38,7 @@ export interface ClusterOptions {
   readonly storage?: MemoryStorageOptions
   /** Options that differ from the defaults of the tests. A function gets the scheduler and the disk. */
   readonly server?: Partial<Options> | ((given: Given) => Partial<Options>)
+  /** By default a snapshot does not wait, so that a few commands cause one. */
   readonly wiring?: Wiring
 }
 
@@ -66,7 +67,7 @@ export const cluster = ({
         ...(typeof different === 'function' ? different({ scheduler, disk }) : different),
         ...options,
       },
-      wiring,
+      { compactsAtOnce: true, ...wiring },
     )
   }
   const servers = ids.map((id) => create(id))

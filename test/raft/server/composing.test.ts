@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { defer, EMPTY, interval, type Observable, repeat, switchMap } from 'rxjs'
 import { createRaft, memoryNetwork, memoryStorage, utf8, VirtualScheduler } from '../../../streams/index.js'
+import { commandsOf } from '../../given.js'
 
 /* What docs/composing.md says beside its programs. marbles/composing.marbles has its pictures. */
 
@@ -35,7 +36,7 @@ describe('whileLeading', () => {
 
 it('a proposal is sent once, with any number of subscriptions, and again only within defer', () => {
   const { server, scheduler } = leading()
-  const applied = valuesOf(server.apply$)
+  const applied = valuesOf(commandsOf(server))
   server.propose('left').subscribe().unsubscribe()
   server.propose('repeated').pipe(repeat(2)).subscribe()
   defer(() => server.propose('deferred'))

@@ -13,6 +13,7 @@ import {
 } from '../../../streams/index.js'
 import { createClient, createKvServer } from '../../../streams/kv.js'
 import { createStore, fromSlice } from '../../../streams/store.js'
+import { commandsOf } from '../../given.js'
 
 const parts = (cluster = ['n1']) => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(cluster) })
 
@@ -25,7 +26,7 @@ const cluster = () => {
     createRaft({ id, network: network.join(id), storage: memoryStorage(ids), codec: json<number>(), scheduler, random: () => i / 3 }),
   )
   const applied: number[] = []
-  servers[1]!.apply$.subscribe(({ command }) => applied.push(command))
+  commandsOf(servers[1]!).subscribe(({ command }) => applied.push(command))
   for (const server of servers) server.start()
   const run = (ms = 1_000) => scheduler.runUntil(scheduler.now() + ms)
   run()
@@ -41,7 +42,7 @@ describe('json(schema)', () => {
     const codec = json(z.object({ text: z.string().transform((text) => text.length), run: z.number().default(() => ++runs) }))
     const server = createRaft({ ...parts(), codec, scheduler })
     const applied: { text: number; run: number }[] = []
-    server.apply$.subscribe(({ command }) => applied.push(command))
+    commandsOf(server).subscribe(({ command }) => applied.push(command))
     server.start()
     scheduler.runUntil(1_000)
     server.propose({ text: 'abc' })

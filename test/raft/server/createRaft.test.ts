@@ -24,6 +24,7 @@ import type { OpenStorage, Storage } from '../../../streams/raft/storage/storage
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { alone, cluster, now, seen, type Server, shouting, story } from './cluster.js'
 import { allComplete, ends, failOnUnhandledErrors, streamsOf } from './ends.js'
+import { commandsOf } from '../../given.js'
 
 failOnUnhandledErrors()
 
@@ -162,7 +163,7 @@ describe('close()', () => {
     }
   })
 
-  it('finishes the write in flight, closes the storage, and then emits the reason', () => {
+  it('finishes the write in flight, stores the commit index, closes the storage, and then emits the reason', () => {
     const quick = { heartbeatMs: 10, electionTimeoutMs: { min: 35, max: 50 } }
     const events: string[] = []
     const { lead, run, disk, server } = alone({
@@ -177,6 +178,8 @@ describe('close()', () => {
     run(50) // It waits no longer for the second proposal.
     expect([reported, closed, events.splice(0).at(-1)]).toEqual([['Appended 3', 'Indeterminate 3', '|'], [], 'written 3'])
     run(5)
+    expect([closed, events.splice(0)]).toEqual([[], ['written 4']])
+    run(30)
     expect([closed, events]).toEqual([
       [{ _tag: 'Closed' }, '|'],
       ['written 4', 'closed'],
@@ -190,7 +193,7 @@ describe('close()', () => {
     const { lead, run, server } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 1, events) }) })
     lead()
     server.propose('before')
-    run(50)
+    run(2_000) // It stores the commit index meanwhile.
     expect(events.splice(0).at(-1)).toMatch(/^written/)
     const closed = seen(server.close())
     run(50)
@@ -319,7 +322,7 @@ describe('kill()', () => {
       server.leader$.subscribe((leader) => {
         if (leader !== null) kill()
       }),
-    'that is told of a command': (server, kill) => server.apply$.subscribe(kill),
+    'that is told of a command': (server, kill) => commandsOf(server).subscribe(kill),
     'that is told of a proposal': (server, kill) =>
       server.role$
         .pipe(

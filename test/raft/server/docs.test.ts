@@ -16,8 +16,8 @@ it('the page on streams shows test/raft/server/example.ts', () => {
 
 it('and its sum is right, and its log short', async () => {
   await firstValueFrom(server.role$.pipe(filter((role) => role === 'Leader')))
-  const proposals = Array.from({ length: 150 }, (_, i) => server.propose(i + 1))
-  expect(await lastValueFrom(proposals[149]!)).toMatchObject({ _tag: 'Applied', result: (150 * 151) / 2 })
+  const proposals = Array.from({ length: 250 }, (_, i) => server.propose(i + 1))
+  expect(await lastValueFrom(proposals[249]!)).toMatchObject({ _tag: 'Applied', result: (250 * 251) / 2 })
   const { log } = await firstValueFrom(server.state$.pipe(filter(({ log }) => log.base.index > 0)))
   expect(log.base.index).toBeGreaterThanOrEqual(100)
 })

@@ -31,14 +31,15 @@ export const streamsOf = (server: Server): ReadonlyArray<Observable<unknown>> =>
   server.role$,
   server.leader$,
   server.apply$,
-  server.applyFrom(0),
   server.rejected$,
   server.metrics$,
   server.inspect$,
   server.stopped$,
 ]
 
-/** The end of each stream, for early and late subscribers. */
-export const ends = (watched: ReadonlyArray<ReadonlyArray<unknown>>, server: Server): ReadonlyArray<unknown> =>
-  [...watched, ...streamsOf(server).map((stream$) => seen(stream$))].map((values) => values.at(-1))
-export const allComplete = Array.from({ length: 18 }, () => '|')
+/** The end of each stream, for early and late subscribers. A late one of `apply$` would first read the log. */
+export const ends = (watched: ReadonlyArray<ReadonlyArray<unknown>>, server: Server): ReadonlyArray<unknown> => {
+  const late = streamsOf(server).filter((stream$) => stream$ !== server.apply$)
+  return [...watched, ...late.map((stream$) => seen(stream$))].map((values) => values.at(-1))
+}
+export const allComplete = Array.from({ length: 15 }, () => '|')

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { cluster, leading, now, seen, story } from './cluster.js'
+import { commandsOf } from '../../given.js'
 
 const server = { forwardProposals: true }
 
@@ -8,7 +9,7 @@ describe('a follower with forwardProposals', () => {
     const { elect, run } = cluster({ server })
     const { leader, followers } = elect()
     const here = followers[0]!
-    const applied = seen(here.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(here), ({ command }) => command)
     const reported = story(here.propose('hello'))
     run(100)
     expect(reported).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
@@ -22,7 +23,7 @@ describe('a follower with forwardProposals', () => {
     const here = followers[0]!
     const batches: number[] = []
     here.inspect$.subscribe(({ event }) => event._tag === 'Proposed' && batches.push(event.commands.length))
-    const applied = seen(here.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(here), ({ command }) => command)
     const commands = Array.from({ length: 20 }, (_, i) => `${i}`)
     const stories = commands.map((command) => story(here.propose(command)))
     run(300)
@@ -108,7 +109,7 @@ describe('whatever the network does', () => {
     const faults = { delayMs: { min: 1, max: 60 }, reordering: 0.3, duplication: 0.3, loss: 0.05 }
     const { elect, run, network, servers } = cluster({ seed, server, network: faults })
     elect()
-    const applied = servers.map((server) => seen(server.apply$, ({ command }) => command))
+    const applied = servers.map((server) => seen(commandsOf(server), ({ command }) => command))
     const ended = new Map<string, string>()
     for (let i = 0; i < 400; i++) {
       const command = `${i}`

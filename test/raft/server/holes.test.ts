@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { config, finalize, first, map, of, switchMap, timer } from 'rxjs'
 import { createRaft, json, memoryNetwork, memoryStorage, utf8, VirtualScheduler } from '../../../streams/index.js'
 import { alone, cluster, now, type Options, seen, type Server, shouting, story } from './cluster.js'
+import { commandsOf } from '../../given.js'
 
 let warnings: string[] = []
 beforeEach(() => {
@@ -25,27 +26,6 @@ const restarted = (options: Partial<Options> | ((given: { scheduler: VirtualSche
 
 describe('a snapshot that replaces commands', () => {
   const snapshots: NonNullable<Options['snapshots']> = { everyEntries: 2, take: (index) => of({ index, data: utf8.encode('state') }) }
-  const reading: Partial<Options> = { snapshots, stateMachine: (apply$, snapshot) => shouting(apply$, snapshot && { ...snapshot }) }
-
-  it.each([
-    ['apply$', 1, 1, ({ apply$ }: Server) => [apply$, apply$]],
-    ['apply$ and restore$', 0, 1, ({ apply$, restore$ }: Server) => [restore$, apply$]],
-    ['changes()', 0, 0, (server: Server) => [server.changes()]],
-    ['applyFrom', 0, 0, (server: Server) => [server.applyFrom(9)]],
-  ])('with a subscriber of %s causes %i warnings before the start, and %i after it', (_, early, late, streamsOf) => {
-    for (const isLate of [false, true]) {
-      const { server, run } = restarted(reading)
-      if (isLate) server.start()
-      run(1_000)
-      for (const stream$ of streamsOf(server)) seen<unknown>(stream$)
-      server.start()
-      run(20_000)
-      expect(warnings.splice(0)).toEqual(
-        Array(isLate ? late : early).fill(expect.stringContaining('apply$ skips the commands up to index 4')),
-      )
-    }
-  })
-
   const afterRestart = (options: Partial<Options>) => {
     const { server, run } = restarted({ snapshots, ...options })
     server.start()
@@ -89,7 +69,7 @@ describe('a state machine', () => {
 
   it("may take its commands from the server's apply$", () => {
     const { create, run } = alone()
-    const server: Server = create('n1', { stateMachine: () => shouting(server.apply$, null) })
+    const server: Server = create('n1', { stateMachine: () => shouting(commandsOf(server), null) })
     server.start()
     run(1_000)
     const events = story(server.propose('a'))
@@ -124,14 +104,16 @@ describe('a subscriber', () => {
       codec: { encode: (given) => given, decode },
       stateMachine: map(({ index, command }) => ({ index, result: command.join() })),
     })
-    server.apply$.subscribe(({ command }) => command.sort())
+    commandsOf(server).subscribe(({ command }) => command.sort())
     server.changes().subscribe((change) => change._tag === 'Command' && change.command.sort())
     server.start()
     scheduler.runUntil(1_000)
     const result = server.propose(bytes).result()
     scheduler.runUntil(2_000)
-    now(server.applyFrom(1))!.command.sort()
-    expect([await result, now(server.applyFrom(1))!.command.join()]).toEqual(['3,1,2', '3,1,2'])
+    commandsOf(server).subscribe(({ command }) => command.sort())
+    const late = seen(commandsOf(server), ({ command }) => command.join())
+    scheduler.runUntil(3_000)
+    expect([await result, late]).toEqual(['3,1,2', ['3,1,2']])
   })
 
   it('whose finalize throws does not keep the server from stopping', async () => {

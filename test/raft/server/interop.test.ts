@@ -130,7 +130,7 @@ describe('the streams of a server', () => {
     const server = lead()
     const commands: string[] = []
     const reading = (async () => {
-      for await (const { command } of server.apply$) commands.push(command)
+      for await (const given of server.apply$) commands.push(given._tag === 'Command' ? given.command : '')
     })()
     for (let i = 0; i < 3; i++) server.propose(`c${i}`)
     run(10)
@@ -143,7 +143,7 @@ describe('the streams of a server', () => {
   it('cuts off an iterator that falls behind, and only that one', async () => {
     const { lead, run } = alone()
     const server = lead()
-    const slow = iterate(server.apply$, { maxBuffered: 2 })
+    const slow = iterate(server.inspect$, { maxBuffered: 2 })
     const all = seen(server.apply$, ({ index }) => index)
     for (let i = 0; i < 3; i++) server.propose('')
     run(10)

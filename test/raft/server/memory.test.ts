@@ -42,6 +42,7 @@ it('commands that the log has dropped are freed', async () => {
 
   const held: { log?: Log } = { log: now(server.state$)!.log }
   propose(1_000)
+  scheduler.runUntil(scheduler.now() + 60_000) // The snapshot waits.
   expect(now(server.state$)!.log).toMatchObject({ base: { index: 3_001 }, bytes: 0 })
   await collect()
   expect(alive()).toBeGreaterThanOrEqual(2_000)

@@ -4,6 +4,7 @@ import { duringLead } from '../../../streams/raft/server/life/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
 import { now, seen } from './cluster.js'
 import { scanWithLeader, tagOf } from './plannedChanges.js'
+import { commandsOf } from '../../given.js'
 
 const seeds = [1, 2, 3, 4, 5]
 
@@ -156,7 +157,7 @@ describe('a transfer', () => {
   it.each([true, false])('that fails lets the writes go on in their order, and the notice of that arrives: %s', (arrives) => {
     const { leader, followers, network, scheduler, run } = scanWithLeader({ size: 5 })
     const [stays, target] = [followers[0]!, followers[1]!]
-    const applied = seen(leader.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(leader), ({ command }) => command)
     interval(5, scheduler)
       .pipe(take(500))
       .subscribe((n) => void stays.propose(n))
@@ -204,7 +205,7 @@ describe('a leader with work', () => {
     const pause = ({ _tag }: Readonly<Record<'_tag', string>>) => (_tag === 'Transferring' ? timer(1, scheduler) : EMPTY)
     const claim$ = defer(() => leader.propose(1)).pipe(last(), mergeMap(pause), repeat())
     leader.whileLeading(claim$.pipe(finalize(() => void leader.propose(1)))).subscribe()
-    const terms = seen(followers[0]!.apply$, ({ term }) => term)
+    const terms = seen(commandsOf(followers[0]!), ({ term }) => term)
     run(100)
     if (change === 'transfer') leader.transferLeadership()
     else if (change === 'removal') leader.changeMembership({ demote: [leader.id] })

@@ -3,6 +3,7 @@ import { config, delay, filter, map, mergeMap, tap } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
 import { ReadError, type ReadEnding } from '../../../streams/raft/sinks/reading.js'
 import { alone, cluster, type Given, now, type Options, seen } from './cluster.js'
+import { commandsOf } from '../../given.js'
 
 const reported = <A>(event: ReadEnding<A>): string => {
   switch (event._tag) {
@@ -36,7 +37,7 @@ describe('readIndex', () => {
     const { leader, followers } = elect()
     const reader = followers[0]!
     const order: string[] = []
-    reader.apply$.subscribe(({ command }) => order.push(`applied ${command}`))
+    commandsOf(reader).subscribe(({ command }) => order.push(`applied ${command}`))
     const read$ = leader.propose('a').pipe(
       filter(({ _tag }) => _tag === 'Applied'),
       tap(() => order.push('acknowledged')),

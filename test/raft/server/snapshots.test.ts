@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { delay, delayWhen, EMPTY, from, map, merge, of, Subject, throwError, timer } from 'rxjs'
+import { delay, delayWhen, EMPTY, from, map, of, Subject, throwError, timer } from 'rxjs'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, noopEntry } from '../../../src/raft/state/entry.js'
 import { logIndex, messageSeq, nodeId, term } from '../../../src/raft/ids.js'
@@ -20,6 +20,7 @@ import {
 } from './cluster.js'
 import { failOnUnhandledErrors } from './ends.js'
 import { remembering } from './remembering.js'
+import { commandsOf, snapshotsOf } from '../../given.js'
 
 failOnUnhandledErrors()
 
@@ -70,7 +71,7 @@ describe('snapshot()', () => {
     const { server, lead, run, machine } = one()
     lead()
     const answers = seen(
-      server.apply$.pipe(map(({ index, command }) => server.snapshot(index, utf8.encode(machine.state() + command))._tag)),
+      commandsOf(server).pipe(map(({ index, command }) => server.snapshot(index, utf8.encode(machine.state() + command))._tag)),
     )
     write(server, run, 'a', 'b')
     expect(answers).toEqual(['Taking', 'Taking'])
@@ -175,18 +176,14 @@ describe('a server after a restart', () => {
     write(server, run, ...letters(6))
     server.kill()
     const again = create('n1')
-    const reported = seen(
-      merge(
-        again.restore$.pipe(map(({ index, data }) => `restore ${index} ${utf8.decode(data)}`)),
-        again.apply$.pipe(map(({ index, command }) => `apply ${index} ${command}`)),
-      ),
+    const reported = seen(again.apply$, (given) =>
+      given._tag === 'State' ? `restore ${given.index} ${utf8.decode(given.data)}` : `apply ${given.index} ${given.command}`,
     )
     again.start()
     run(1_000)
     write(again, run, 'x')
     expect(reported).toEqual(['restore 5 abcd', 'apply 6 e', 'apply 7 f', 'apply 9 x'])
     expect(machine.state()).toBe('abcdefx')
-    expect(seen(again.applyFrom(6), ({ index }) => index)).toEqual([6, 7, 9])
   })
 
   it('without the option stops and explains it', () => {
@@ -225,7 +222,7 @@ describe('a server that was away for long', () => {
     const { elect, network, run, machineOf } = three(({ take }) => ({ snapshots: { take, everyEntries: 5 } }))
     const { leader, followers } = elect()
     const away = followers[0]!
-    const reported = seen(away.restore$, ({ index, data }) => `${index} ${utf8.decode(data)}`)
+    const reported = seen(snapshotsOf(away), ({ index, data }) => `${index} ${utf8.decode(data)}`)
     write(leader, run, 'a')
     network.isolate(away.id)
     write(leader, run, ...letters(20))
@@ -325,7 +322,7 @@ describe('a follower, with any messages of a leader', () => {
       if (event._tag === 'Received') replies.push(event.message)
     })
     const server = it.servers[0]!
-    const restored = seen(server.restore$, ({ index }) => index)
+    const restored = seen(snapshotsOf(server), ({ index }) => index)
     server.start()
     return {
       server,

@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, NEVER, of } from 'rxjs'
 import { nodeId, votersOnly } from '../../../streams/core.js'
-import { createRaft, json, LogCompacted, memoryNetwork, memoryStorage, type Raft, type RaftOptions } from '../../../streams/index.js'
+import { createRaft, json, memoryNetwork, memoryStorage, type Raft, type RaftOptions } from '../../../streams/index.js'
 import type { StateMachine } from '../../../streams/index.js'
 import { labNetwork, make, memoryPersister } from '../../../streams/lab.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { bytes, utf8 } from '../../../streams/raft/wire/codec.js'
-import { alone, cluster, leading, now, seen, type Server } from './cluster.js'
+import { alone, now, seen } from './cluster.js'
 import { failOnUnhandledErrors } from './ends.js'
-import { remembering } from './remembering.js'
+import { commandsOf, snapshotsOf } from '../../given.js'
 
 failOnUnhandledErrors()
 
@@ -38,7 +38,7 @@ describe('a command', () => {
 
   it('is what it was at the call, and never a Buffer', () => {
     const { server, run } = leader(withBytes)
-    const applied = seen(server.apply$, ({ command }) => command)
+    const applied = seen(commandsOf(server), ({ command }) => command)
     const reused = Buffer.of(1)
     server.propose(reused)
     server.propose(reused.fill(2))
@@ -94,7 +94,7 @@ it('a snapshot is bytes, as they were at the call', () => {
   run(100)
   server.kill()
   const again = create('n1')
-  const restored = seen(again.restore$, ({ data }) => [...data])
+  const restored = seen(snapshotsOf(again), ({ data }) => [...data])
   again.start()
   run(100)
   expect(restored).toEqual([[1]])
@@ -105,61 +105,6 @@ it('questions and answers are bytes, and a change of members names one', () => {
   expect(() => server.ask('n1', 'text' as never)).toThrow('question: must be a Uint8Array')
   expect(seen(server.ask('n1', Uint8Array.of(1))!)).toEqual(['|'])
   expect(() => server.changeMembership({ added: ['n2'] } as never)).toThrow('did you mean add?')
-})
-
-describe('applyFrom', () => {
-  const follow = (server: Server, index: number): ReadonlyArray<unknown> => {
-    const got: unknown[] = []
-    server.applyFrom(index).subscribe({ next: (msg) => got.push(msg.index), error: (error: unknown) => got.push(error) })
-    return got
-  }
-  const compacted = (index: number, snapshotIndex: unknown) => expect.objectContaining({ name: 'LogCompacted', index, snapshotIndex })
-  const compacting = () => {
-    const machine = remembering()
-    return { ...machine.options, snapshots: { take: machine.take, everyEntries: 5 } }
-  }
-  const write = (server: Server, run: (ms: number) => void, count: number): void => {
-    for (let i = 0; i < count; i++) {
-      server.propose('x')
-      run(50)
-    }
-  }
-
-  it('fails for commands in a snapshot, also before a restart, and follows past the own snapshots', () => {
-    const { lead, run, create } = alone({ server: compacting() })
-    const server = lead()
-    const all = follow(server, 1)
-    write(server, run, 6)
-    expect([all, follow(server, 5), follow(server, 6)]).toEqual([[2, 3, 4, 5, 6, 7], [compacted(5, 5)], [6, 7]])
-    expect(follow(server, 0)[0]).toBeInstanceOf(LogCompacted)
-    server.kill()
-    const again = create('n1')
-    const early = [follow(again, 3), follow(again, 6)]
-    again.start()
-    run(1_000)
-    expect(early).toEqual([[compacted(3, 5)], [6, 7]])
-  })
-
-  it('fails when a snapshot of the leader replaces its next commands', () => {
-    const { servers, network, run } = cluster({ server: compacting })
-    for (const server of servers) server.start()
-    run(2_000)
-    const first = leading(servers)
-    const away = servers.find((server) => server !== first)!
-    const got = follow(away, 1)
-    const restored = seen(away.restore$, ({ index }) => index)
-    write(first, run, 2)
-    run(200)
-    network.isolate(away.id)
-    write(first, run, 20)
-    network.heal()
-    run(3_000)
-    expect(got).toEqual([2, 3, compacted(4, restored[0])])
-  })
-
-  it.each([Number.NaN, -1, 1.5, '5', undefined, Infinity])('refuses the index %p', (index) => {
-    expect(() => alone().server.applyFrom(index as number)).toThrow('index: must be a whole number')
-  })
 })
 
 it.each(['n1', votersOnly([nodeId('N 1')])])('the founders of a cluster are checked: %j', (founders) => {

@@ -89,7 +89,7 @@ describe('a state machine that keeps its state on disk', () => {
     followers[0]!.kill()
     await write(leader, 'cdefghijklmnop')
     const back = create(followers[0]!.id)
-    const restored = seen(back.restore$, ({ index }) => index)
+    const restored = seen(back.restored$, ({ index }) => index)
     back.start()
     await run(2_000)
     expect(restored).toHaveLength(1)

@@ -5,6 +5,8 @@ import { lastValueFrom } from 'rxjs'
 import type { StorageError } from '../../../streams/raft/storage/storage.js'
 import { createServer, prepare } from './example.js'
 import { temporaryDirectory } from './support.js'
+import { iterate } from '../../../streams/index.js'
+import { commandsOf } from '../../given.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 const page = read('docs/storage.md')
@@ -23,7 +25,7 @@ it('and its server keeps its log across a restart', async () => {
     server.start()
     for await (const role of server.role$) if (role === 'Leader') break
     server.propose(`the ${day} day`)
-    for await (const { command } of server.applyFrom(1)) {
+    for await (const { command } of iterate(commandsOf(server))) {
       seen.push(command)
       if (command === `the ${day} day`) break
     }

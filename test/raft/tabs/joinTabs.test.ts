@@ -1,16 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { appliedTexts } from '../../given.js'
 import { now, story } from '../server/cluster.js'
 import { browser, clusterOf, type Tab } from './browser.js'
 
-const commandsOf = ({ server }: Tab): ReadonlyArray<string> => {
-  const commands: string[] = []
-  server
-    .applyFrom(1)
-    .subscribe(({ command }) => commands.push(command))
-    .unsubscribe()
-  return commands
-}
+const commandsOf = ({ server }: Tab) => appliedTexts(server)
 
 /** Three tabs, of which the first one leads. */
 const threeTabs = () => {

@@ -103,7 +103,7 @@ describe('a batch of an ended term', () => {
     ['lost', 'NotLeader', 100],
   ])('that was %s ends as %s, although a snapshot hides that', (fate, end, sum) => {
     const { first, others, network, run, add, sums, replace, muteFollowers } = working(works.whileLeading, { snapshots })
-    const restores = seen(first.raft.restore$)
+    const restores = seen(first.raft.restored$)
     const before = restores.length
     if (fate === 'applied') muteFollowers()
     else network.isolate(first.id)

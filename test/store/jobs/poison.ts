@@ -2,6 +2,7 @@ import { map, NEVER, type Observable, timer } from 'rxjs'
 import type { DueEvent, DueRun } from '../../../streams/store.js'
 import { ids, storeCluster } from '../cluster.js'
 import { alarms, ofAlarms } from './alarms.js'
+import { commandsOf } from '../../given.js'
 
 /** Due work that takes `workMs`. That of a row for which `isFatal` holds kills its replica, which is started again. */
 export const poisoned = (isFatal: (run: DueRun<unknown>) => boolean, { seed = 1, workMs = 300 } = {}) => {
@@ -22,7 +23,9 @@ export const poisoned = (isFatal: (run: DueRun<unknown>) => boolean, { seed = 1,
       return NEVER
     }
     const store = cluster.start(id)
-    store.raft.apply$.subscribe(({ index, command }) => /"NoteRun".*"row":"\d/.test(Buffer.from(command).toString()) && notes.add(index))
+    commandsOf(store.raft).subscribe(
+      ({ index, command }) => /"NoteRun".*"row":"\d/.test(Buffer.from(command).toString()) && notes.add(index),
+    )
     store.due('ring', { ...ofAlarms, work, concurrency: 4, pauseMs: { min: 10_000, max: 60_000 } }).subscribe((event) => events.push(event))
   }
   ids.forEach(start)

@@ -5,6 +5,7 @@ import type { StoreOptions } from '../../../streams/store/options.js'
 import { last, record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { current, original } from 'immer'
+import { commandsFromNow } from '../../given.js'
 
 type Code = Partial<StoreOptions<never>>
 type Fields = Record<string, unknown>
@@ -245,7 +246,7 @@ describe('an entry grows with the change', () => {
     const { endOf, store, states } = running({ shop: shopOf({ list, text, rows: table() }, { filled, edited }) })
     endOf('filled')
     const [before] = states()
-    const { values } = record(store('n3').raft.apply$)
+    const { values } = record(commandsFromNow(store('n3').raft))
     endOf('edited')
     expect(values.map(({ command }) => command.length < 500)).toEqual([true])
     expect(states()).toEqual(thrice(states()[0]!))
@@ -268,7 +269,7 @@ describe('a change that is larger than maxCommandBytes', () => {
   ])('counts once and as a whole, if %s between its parts', (_, fault) => {
     const cluster = running(slices, { ...limits, snapshots: { everyEntries: 3 } })
     const sizes = record(cluster.store('n2').select(() => sizeAt(cluster.store('n2')))).values
-    const applied = record(cluster.store('n3').raft.apply$).values
+    const applied = record(commandsFromNow(cluster.store('n3').raft)).values
     const { values } = record(cluster.store('n2').dispatch({ type: 'shop/filled', payload: null }))
     while (applied.length < 12) cluster.run(1)
     fault(cluster)

@@ -14,6 +14,7 @@ import { formerFormatCondition } from '../../../streams/store/log/formerFormat.j
 import { record } from '../../kv/server/cluster.js'
 import { persist } from '../../raft/servers.js'
 import { ids, storeCluster } from '../cluster.js'
+import { commandsFromNow } from '../../given.js'
 
 /* Three servers of an older release have stopped, and this release starts on their logs. */
 
@@ -86,7 +87,7 @@ describe.each([
   it.each([true, false])('is raised by a majority, whose commands wait for that (leaderNoop: %s)', (leaderNoop) => {
     const { start, pay, run, store, replicaOf, messagesOf } = stopped(version, logOf(logFormat))
     start(['n1', 'n2'], { leaderNoop }, 0)
-    const applied = record(store('n1').raft.apply$)
+    const applied = record(commandsFromNow(store('n1').raft))
     const endings = pay('n1')
     run(8_000)
     expect([endings, replicaOf('n2'), messagesOf('n2')]).toMatchObject([[{ _tag: 'Reduced' }], { logFormat: 6 }, []])

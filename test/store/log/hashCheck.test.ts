@@ -5,6 +5,7 @@ import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { last, record, text } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
+import { commandsFromNow } from '../../given.js'
 
 const stamps = slice({
   name: 'stamps',
@@ -109,7 +110,7 @@ it('a replica serves no read from the change on that does not fit, also after a 
 it('a healthy store is checked once, with entries that a former release applies without an effect', () => {
   const cluster = clusterWith([1, 1, 1], { hashCheckMs: 1_000, snapshots: { everyEntries: 2 } })
   cluster.run(500)
-  const applied = record(cluster.store('n1').raft.apply$)
+  const applied = record(commandsFromNow(cluster.store('n1').raft))
   cluster.run(10_000)
   cluster.crash('n2')
   const heard = record(cluster.start('n2').hashAlarm$)

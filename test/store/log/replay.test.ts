@@ -39,7 +39,7 @@ const working = (options = {}) => {
     expect(isSending()).toBe(true)
     return id
   }
-  return { ...cluster, work, reduce, beginSending, base: () => server().log.base.index }
+  return { ...cluster, work, reduce, beginSending, isSending, base: () => server().log.base.index }
 }
 
 describe('a leader, which does not apply its own changes', () => {
@@ -52,18 +52,20 @@ describe('a leader, which does not apply its own changes', () => {
   })
 
   it('keeps its log while a follower gets a snapshot', () => {
-    const { reduce, base, beginSending } = working()
+    const { work, leader, run, base, beginSending, isSending } = working()
     beginSending()
     const sent = base()
-    reduce(10_000)
-    expect(base()).toBe(sent)
-    reduce(0)
+    const { values } = record(leader().dispatch(work.done(10_000)))
+    while (values.length === 0) run(1)
+    run(10)
+    expect([isSending(), base()]).toEqual([true, sent])
+    run(500)
     expect(base()).toBeGreaterThan(sent)
   })
 
   it('keeps its log until that follower was sent the entries after the snapshot too', () => {
     const { work, leader, store, run, beginSending } = working({ maxEntriesPerMessage: 1, maxInflightMessages: 2 })
-    const restored = record(store(beginSending()).raft.restore$)
+    const restored = record(store(beginSending()).raft.restored$)
     for (let i = 0; i < 100; i++) {
       leader().dispatch(work.done(2_000))
       run(10)

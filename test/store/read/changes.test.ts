@@ -4,6 +4,7 @@ import { toArray } from 'rxjs'
 import { z } from 'zod'
 import { decline, slice, type StateChange } from '../../../streams/store.js'
 import { ids, storeCluster } from '../cluster.js'
+import { commandsOf } from '../../given.js'
 
 const list = slice({
   name: 'list',
@@ -74,7 +75,7 @@ describe('the changes of a store', () => {
   it('have a batch once that the log has twice', () => {
     const { leader, run, read } = started()
     const entries: Uint8Array[] = []
-    leader().raft.apply$.subscribe(({ command }) => entries.push(command))
+    commandsOf(leader().raft).subscribe(({ command }) => entries.push(command))
     leader().dispatch(list.added(1))
     run(100)
     leader().raft.propose(entries.at(-1)!)

@@ -54,7 +54,7 @@ const described = (value: unknown): unknown => {
 const restarted = (cluster: ReturnType<typeof storeCluster<{ box: typeof box }>>) => {
   cluster.crash('n1')
   const store = cluster.make('n1')
-  const restored = record(store.raft.restore$)
+  const restored = record(store.raft.restored$)
   store.start()
   cluster.run(3_000)
   expect(restored.values).toHaveLength(1)

@@ -184,6 +184,7 @@ describe('each fault can be chosen alone, and has an effect', () => {
     const app = {
       serve: { offline: true },
       ...(name === 'betweenParts' && large),
+      ...(name === 'fullDisk' && { users: large.users }),
       ...(name.endsWith('Sink') && { archive: { everyMs: 500 } }),
       ...(name === 'deploy' && { version: 2, migrations: { 2: <S>(state: S) => state }, previous: { slices } }),
     }
@@ -240,9 +241,9 @@ describe('a run fails, and says why', () => {
       }
       return { slices, serve: {}, users: { ann: repeating, ben: repeating }, always: (state) => state.counter <= wishes }
     }
-    const { seed, options, story, message } = await failureOf(simulateStore(3, app, { faults: ['reload', 'delay'], pauseMs: 300 }))
+    const { seed, options, story, message } = await failureOf(simulateStore(2, app, { faults: ['reload', 'delay'], pauseMs: 300 }))
     expect(options.plan!.map(([name]) => name)).toEqual(['reload'])
-    expect(message).toMatch(/reloads the page[^]*gets Indeterminate for counter\/added 1[^]*To repeat it: simulateStore\(3, app, /)
+    expect(message).toMatch(/reloads the page[^]*gets Indeterminate for counter\/added 1[^]*To repeat it: simulateStore\(2, app, /)
     expect((await failureOf(simulateStore(seed, app, { ...options, maxShrinkRuns: 0 }))).story).toEqual(story)
   })
 

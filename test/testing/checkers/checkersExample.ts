@@ -34,7 +34,9 @@ export const violationsOf = (result: (count: number, at: string) => number): Rea
     .subscribe((violation) => found.push(violation))
 
   for (const server of servers) {
-    server.apply$.subscribe(({ index }) => outside$.next({ _tag: 'Watched', watcher: server.id, index }))
+    server.apply$.subscribe(({ _tag, index }) =>
+      outside$.next({ _tag: _tag === 'State' ? 'WatchedFrom' : 'Watched', watcher: server.id, index }),
+    )
     server.start()
   }
   outside$.next({ _tag: 'Healed', at: scheduler.now() })

@@ -1,35 +1,27 @@
-import type { Observable } from 'rxjs'
-import { flag, optional } from '../../../../src/options/checks.js'
-import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import { checkNames } from '../../../../src/options/names.js'
+import { concat, map, NEVER, type Observable } from 'rxjs'
 import { contentIn, kindIn } from '../../../../src/raft/annotated.js'
 import * as Kind from '../../../../src/raft/annotatedKinds.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import type { Entry } from '../../../../src/raft/state/entry.js'
-import { type Signal, signalIn, type WaitOptions } from '../../../base/abort.js'
-import { CursorObservable, type Step } from '../../../base/rx/cursor.js'
+import { type Cursor, CursorObservable, type Step } from '../../../base/rx/cursor.js'
 import type { ApplyMsg } from '../../stateMachine/stateMachine.js'
 import type { Snapshot } from '../../storage/storage.js'
 import { LogCursor, type LogReading, type LogSources } from './logCursor.js'
-import { type CommandEntry, entryPosition, firstIndexAfter, type Position, positionIn } from './position.js'
+import { type CommandEntry, entryPosition, firstIndexAfter } from './position.js'
+import { type ChangesOptions, cursorAt, startIn } from './start.js'
 import type { ReadPart } from '../options/stateLocation.js'
 
 /**
  * A value of `changes`: a committed command, or the whole state after `index`, which replaces all that came before.
- * `data` is a snapshot of the state machine. Positions are texts that rise with each change.
+ * `data` is a snapshot of the state machine, and `isGap` says that it stands for commands that the reader has not got.
+ * Positions are texts that rise with each change.
  *
  * @example
  * server.changes().subscribe((change) => console.log(change.position, change._tag === 'Command' ? change.command : change.data))
  */
 export type Change<C = Uint8Array> =
   | ({ readonly _tag: 'Command'; readonly position: string } & ApplyMsg<C>)
-  | ({ readonly _tag: 'State'; readonly position: string } & Snapshot)
-
-/** The options of `changes`. */
-export interface ChangesOptions extends WaitOptions {
-  /** The `position` of the last change that the reader has. It may come from any server. Default: none. */
-  readonly after?: string | null | undefined
-}
+  | ({ readonly _tag: 'State'; readonly position: string; readonly isGap: boolean } & Snapshot)
 
 // These are symbols, so that no program can name them.
 export const isReplay = /* @__PURE__ */ Symbol('isReplay')
@@ -61,19 +53,6 @@ export interface ChangesSources<C> extends LogSources {
   readonly scan?: ScanChanges | undefined
 }
 
-/** The options with a position that was read. Throws `InvalidOption`. */
-export const changesOptions = (
-  options: ChangesOptions & { readonly fromNow?: boolean | undefined } = {},
-): { readonly after: Position | null; readonly signal: Signal | undefined; readonly fromNow: boolean } => {
-  if (typeof options !== 'object') throw new InvalidOption('options', 'must be an object: write { after: position }')
-  const signal = signalIn(options, ['after', 'fromNow', 'signal'])
-  optional(flag)('fromNow', options.fromNow)
-  const after = options.after === undefined || options.after === null ? null : positionIn(options.after)
-  return { after, signal, fromNow: options.fromNow === true && after === null }
-}
-
-const withoutState = { advice: { fromNow: 'only a scanMachine or a store has a present state, so leave it out, or use apply$' } }
-
 /**
  * The changes after a position. The log is the only buffer, and each reader has a cursor in it.
  *
@@ -83,14 +62,14 @@ const withoutState = { advice: { fromNow: 'only a scanMachine or a store has a p
  */
 export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions): CursorObservable<Change<C>> => {
   const { scan, decode, scheduler } = sources
-  const { after, signal, fromNow } = changesOptions(options)
-  if (scan === undefined && options !== undefined) checkNames(options, ['after', 'signal'], withoutState)
+  const start = startIn(options, { hasState: scan !== undefined })
+  const { after, signal } = start
   const dataOf = options?.[isForBackup] === true ? (data: Uint8Array) => data : (scan?.stateIn ?? contentIn)
-  const reading: LogReading<Change<C>, Snapshot> = {
+  const reading: LogReading<Change<C>, FirstState> = {
     first: firstIndexAfter(options?.[isReplay] === true ? null : after),
     after,
     signal,
-    firstState$: fromNow ? scan?.presentState(sources) : undefined,
+    firstState$: undefined,
     readPart: options?.[isForBackup] === true ? undefined : scan?.readPart,
     ofEntry: (index, entry) => {
       const ofScan = scan?.changeOf(index, entry)
@@ -98,7 +77,23 @@ export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions):
       if (kindIn(entry.command) > Kind.Applied) return 'skipped'
       return { value: { _tag: 'Command', position: entryPosition(index, entry), index, term: entry.term, command: decode(index, entry) } }
     },
-    ofState: ({ index, data }, position) => ({ value: { _tag: 'State', position, index, data: dataOf(data) } }),
+    ofState: ({ index, data }, position) =>
+      data === null ? 'skipped' : { value: { _tag: 'State', position, index, data: dataOf(data), isGap: true } },
   }
-  return new CursorObservable((reader) => new LogCursor(sources, reader, reading).step, scheduler)
+  const firstState$ = scan?.presentState(sources) ?? committedNow(sources)
+  const behindPosition: Cursor<Change<C>> = (reader) => new LogCursor(sources, reader, reading).step
+  const atPresent: Cursor<Change<C>> = (reader) =>
+    new LogCursor<Change<C>, FirstState>(sources, reader, { ...reading, after: null, firstState$ }).step
+  const lacksState = scan === undefined && after !== null
+  return new CursorObservable(lacksState ? behindPosition : cursorAt(start, behindPosition, atPresent), scheduler)
 }
+
+/** A plain server has no state to begin with, so it has no `data`. */
+type FirstState = Snapshot | { readonly index: LogIndex; readonly data: null }
+
+/**
+ * Where `fromNow` begins at a plain server. It asks no leader: commands might be committed before the answer, and no
+ * state would make up for them.
+ */
+const committedNow = ({ state$ }: LogSources): Observable<FirstState> =>
+  concat(state$, NEVER).pipe(map(({ commitIndex }) => ({ index: commitIndex, data: null })))

@@ -18,7 +18,7 @@ export class ChangesError extends BrandedError {
   override readonly name = 'ChangesError'
   /** The position of a command or a state that the codec refuses. The option `after` resumes behind it. */
   declare readonly position?: string
-  /** The index of that command. `applyFrom(index + 1)` resumes behind it. */
+  /** The index of that command. */
   declare readonly index?: LogIndex
   constructor(
     /** Why the stream has failed. */

@@ -37,6 +37,8 @@ export interface LogReading<T, State> {
   readonly firstState$: Observable<State> | undefined
   /** Undefined: the reader needs all of a snapshot. */
   readonly readPart: ReadPart | undefined
+  /** True: the reader gets all that the state machine has received, also before its answer and after a failure. */
+  readonly followsMachine?: true
   readonly ofEntry: (index: LogIndex, entry: Entry) => Step<T>
   /** Takes the first state, or a snapshot that has replaced the next entry. */
   readonly ofState: (state: State | Snapshot, position: string) => Step<T>
@@ -84,12 +86,13 @@ export class LogCursor<T, State extends Pick<Snapshot, 'index'> = Snapshot> {
     const server = this.#server
     const stop = this.#stop
     if (this.#failure !== null) throw this.#failure
-    if (stop !== null && 'message' in stop) throw new ChangesError(stop)
-    if (stop?._tag === 'Killed') return 'ended'
+    const { followsMachine = false } = this.reading
+    if (stop !== null && 'message' in stop && !followsMachine) throw new ChangesError(stop)
+    if (stop?._tag === 'Killed' && !followsMachine) return 'ended'
     const nothing = stop === null ? 'idle' : 'ended'
     if (server === null) return nothing
     // A server that closes takes no more step for the last answers of its state machine.
-    const applied = stop === null ? server.lastApplied : Math.max(server.lastApplied, this.sources.givenIndex())
+    const applied = stop === null && !followsMachine ? server.lastApplied : Math.max(server.lastApplied, this.sources.givenIndex())
     this.#check(server, applied)
     if (this.#state !== null) return this.#state === 'reading' ? nothing : this.#takeState(this.#state, server)
     if (this.next > applied) return nothing
@@ -99,6 +102,22 @@ export class LogCursor<T, State extends Pick<Snapshot, 'index'> = Snapshot> {
     if (this.sources.lifecycle.isEnding || applied < server.log.base.index) return nothing
     this.#readState(this.sources.readState(server, this.reading.readPart), server)
     return 'skipped'
+  }
+
+  /** True if the reader has all that the state machine has received. */
+  get hasCaughtUp(): boolean {
+    return !this.isReadingState && this.next > this.sources.givenIndex()
+  }
+
+  get isReadingState(): boolean {
+    return this.#state !== null
+  }
+
+  /** The reader gets the entry at `index` from elsewhere. Returns false if it has that entry already. */
+  pass(index: LogIndex): boolean {
+    if (index < this.next) return false
+    this.next = index + 1
+    return true
   }
 
   #follow(server: Server): void {

@@ -3,6 +3,7 @@ import { logIndex } from '../../../../src/raft/ids.js'
 import type { Entry } from '../../../../src/raft/state/entry.js'
 import type { Log } from '../../../../src/raft/state/log.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { kindOf } from '../../../../src/options/kind.js'
 import { mayBeSameTerm } from '../../storage/recoveredTerm.js'
 
 /*
@@ -45,10 +46,20 @@ export const firstIndexAfter = (position: Position | null): number =>
 
 /** Reads a position. Throws `InvalidOption`. */
 export const positionIn = (text: unknown): Position => {
+  const position = parsePosition(text)
+  if (position !== null) return position
+  const given = typeof text === 'string' ? JSON.stringify(text.slice(0, 60)) : kindOf(text)
+  throw new InvalidOption(
+    'after',
+    `must be the \`position\` of a change, such as "0000000000000042@7", not ${given}. Leave it out to begin with the first change`,
+  )
+}
+
+/** Null if the value has not the form of a position. */
+export const parsePosition = (text: unknown): Position | null => {
   const [, index, part, term, checksum] =
     (typeof text === 'string' && /^(\d{16})(?:\.(\d{8}))?@(\d+)?(?:\.([\da-f]{1,8}))?$/.exec(text)) || []
-  if (index === undefined || !Number.isSafeInteger(Number(index)))
-    throw new InvalidOption('after', 'must be the `position` of a change, which is a string. Leave it out to begin with the first change')
+  if (index === undefined || !Number.isSafeInteger(Number(index))) return null
   return {
     index: Number(index),
     part: part === undefined ? Infinity : Number(part),

@@ -16,9 +16,10 @@ import type { Proposal, ProposalEvent } from '../../sinks/proposal.js'
 import type { ReadEvent, Reading } from '../../sinks/reading.js'
 import type { ReadOptions } from '../../sinks/reads.js'
 import type { SnapshotAnswer } from '../../sinks/snapshotPolicy.js'
-import type { ApplyMsg } from '../../stateMachine/stateMachine.js'
 import type { Snapshot } from '../../storage/storage.js'
-import type { Change, ChangesOptions } from '../changes/changes.js'
+import type { Given } from '../changes/applyCh.js'
+import type { Change } from '../changes/changes.js'
+import type { ChangesOptions } from '../changes/start.js'
 import type { Membership } from './membershipRequest.js'
 import type { Metrics } from '../metrics/metrics.js'
 import type { StopReason } from '../life/stopReason.js'
@@ -28,8 +29,8 @@ type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
 
 /**
  * A server of a cluster. `createRaft` makes it. It runs from `start()` to `close()` or `kill()`. Subscribing to its
- * streams only watches. They complete when the server stops, and `stopped$` says why. Only `changes` and `applyFrom`
- * can fail. `await using` closes it.
+ * streams only watches. They complete when the server stops, and `stopped$` says why. Only `apply$` and `changes`
+ * can fail, with a `ChangesError`. `await using` closes it.
  *
  * The Observable of a call fails if the call has surely changed nothing. Each call that waits takes a `signal`. If that
  * is aborted already, the call fails as `Aborted`. Later it emits `Indeterminate`, and a read fails as `Aborted`.
@@ -134,27 +135,19 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    */
   readonly stateMachineVersion$: IterableObservable<number>
   /**
-   * Emits a copy of each command that the state machine receives, from now on. A server that catches up by a snapshot
-   * skips commands, so compute a state with `scanMachine` or from `changes` instead.
+   * All that the state machine of this server gets: the last snapshot as a `State`, and every `Command` after it. A
+   * late subscriber first reads the log. Then it gets a copy of each command just before the state machine does. It
+   * pauses for `concatMapWithBackpressure` and `for await`, and fails only if a snapshot cannot be read.
    */
-  readonly apply$: IterableObservable<ApplyMsg<C>>
+  readonly apply$: IterableObservable<Given<C>>
   /**
    * Every command after a position, once and in order, when it is applied here. Where the log no longer has the next
    * one, the state comes in its place. It pauses for `concatMapWithBackpressure` and `for await`. It completes only
    * when the server is closed or killed, and fails with a `ChangesError`. An invalid `after` throws `InvalidOption`.
    */
   changes(options?: ChangesOptions): IterableObservable<Change<C>>
-  /**
-   * Every command from `index` on: those in the log, then `apply$`, without a gap. Fails with `LogCompacted` if a
-   * snapshot has replaced the next one, at once or later, and with a `ChangesError` if the codec refuses it.
-   * Throws `InvalidOption` if `index` is not a whole number.
-   */
-  applyFrom(index: number): IterableObservable<ApplyMsg<C>>
-  /**
-   * Every snapshot that the state machine begins with: at the start, and when a leader sent one (hot). `apply$` goes on
-   * after it.
-   */
-  readonly restore$: IterableObservable<Snapshot>
+  /** @internal Each snapshot that the state machine begins with (hot). */
+  readonly restored$: Observable<Snapshot>
   /** Input that was refused, and the notice that this server was removed (hot). */
   readonly rejected$: IterableObservable<Rejected>
   /** The server's metrics, every `metricsMs` from subscription on (cold). */

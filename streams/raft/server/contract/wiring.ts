@@ -35,6 +35,8 @@ export interface SharedWiring {
   readonly reword?: (rejected: Rejected) => Rejected | null
   /** True: the only voter waits for no election timeout at its start. Default: it waits, as every server does. */
   readonly standsAtOnce?: boolean
+  /** True: a snapshot replaces the log without a wait. Marbles draw §7 as the paper has it, so they set this. */
+  readonly compactsAtOnce?: boolean
   /** While its last value is true, the server does not stand. */
   readonly isHeld$?: Observable<boolean>
   /** False if the leader knows that this voter is cut off from another one. Default: it knows of no cut. */

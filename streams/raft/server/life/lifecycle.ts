@@ -1,26 +1,13 @@
-import {
-  AsyncSubject,
-  concat,
-  defer,
-  EMPTY,
-  from,
-  type Observable,
-  ReplaySubject,
-  share,
-  Subject,
-  Subscription,
-  takeUntil,
-  tap,
-  throwIfEmpty,
-} from 'rxjs'
+import { defer, type Observable, ReplaySubject, type SchedulerLike, Subject, Subscription, takeUntil, tap, throwIfEmpty } from 'rxjs'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import { outsideRequests, within } from '../../../base/asyncContext.js'
 import type { CallOrigin } from '../../../base/calls/unreceived.js'
 import type { Inspection } from '../../loop/run.js'
 import { endedBy } from '../../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../../base/rx/watcher.js'
-import { givingUp, type RunningStorage, withoutRecovered } from '../../storage/runningStorage.js'
+import { withoutRecovered } from '../../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../../storage/storage.js'
+import { LogWrites } from './logWrites.js'
 import type { Observed } from './observed.js'
 import { reasonOf, type StopReason } from './stopReason.js'
 
@@ -34,6 +21,7 @@ export interface LifecycleOptions {
   readonly loop: (recovered: Recovered, storage: LoopStorage) => Observable<Inspection>
   readonly observed: Observed
   readonly origin: CallOrigin
+  readonly scheduler: SchedulerLike
 }
 
 /** Opens the storage, runs the server, and stops it. Each of these happens once. */
@@ -45,9 +33,10 @@ export class Lifecycle {
   /** Emits when the server begins to stop. Its storage is still open then. */
   readonly haltLoop$ = new Subject<void>()
   readonly #releaseStorage$ = new Subject<void>()
-  /** Work that goes on after the loop has ended: the write in flight, then the closing of the storage. */
+  /** Work that goes on after the loop has ended: the last writes, then the closing of the storage. */
   readonly #finishing = new Subscription()
-  #writing$: Observable<unknown> = EMPTY
+  /** Null until the storage is open. */
+  #writes: LogWrites | null = null
 
   constructor(private readonly options: LifecycleOptions) {}
 
@@ -70,23 +59,21 @@ export class Lifecycle {
     if (this.#phase !== 'running') return
     this.#phase = 'closing'
     // Subscribe before the loop ends. Otherwise the write would lose its last subscriber and be cancelled.
-    this.#finishing.add(this.#writing$.subscribe({ error: () => undefined }))
+    this.#finishing.add(this.#writes?.inFlight$.subscribe({ error: () => undefined }))
     this.haltLoop$.next()
-    if (this.options.observed.openStorage === null) this.#stop({ _tag: 'Closed' })
-    else this.#finish(this.options.observed.openStorage)
+    if (this.#writes === null) this.#stop({ _tag: 'Closed' })
+    else this.#finish(this.#writes)
   }
 
   kill(): void {
     this.#stop({ _tag: 'Killed' })
   }
 
-  #finish(storage: RunningStorage): void {
+  #finish(writes: LogWrites): void {
     if (this.#isOver) return // A listener of the last step has killed the server.
     this.#finishing.add(
-      concat(
-        storage[givingUp]?.(this.#writing$) ?? this.#writing$,
-        defer(() => storage.close()),
-      )
+      writes
+        .close()
         .pipe(within(outsideRequests))
         .subscribe({ error: this.#fail, complete: () => this.#stop({ _tag: 'Closed' }) }),
     )
@@ -102,19 +89,14 @@ export class Lifecycle {
   }
 
   #run(opened: OpenStorage): void {
-    if (this.options.observed.openStorage !== null) return
-    this.options.observed.openStorage = withoutRecovered(opened)
-    const loop$ = this.options.loop(opened.recovered, { write: this.#write, snapshots: opened.snapshots })
+    const { observed, loop, scheduler } = this.options
+    if (observed.openStorage !== null) return
+    observed.openStorage = withoutRecovered(opened)
+    this.#writes = new LogWrites(observed.openStorage, opened.recovered, observed.state$, scheduler)
+    const loop$ = loop(opened.recovered, { write: this.#writes.write, snapshots: opened.snapshots })
     if (this.#phase !== 'running') return
-    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.observed.onStep, error: this.#fail })
-  }
-
-  readonly #write: OpenStorage['write'] = (batch) => {
-    const done$ = this.options.observed.openStorage!.write(batch)
-    if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
-    // `close` waits for the write too, and must not repeat it. The `AsyncSubject` of `diskStorage` is shared already.
-    this.#writing$ = done$ instanceof AsyncSubject ? done$ : from(done$).pipe(share({ resetOnError: false, resetOnComplete: false }))
-    return this.#writing$
+    this.#writes.whenQuiet$.pipe(endedBy(this.haltLoop$)).subscribe({ error: this.#fail })
+    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: observed.onStep, error: this.#fail })
   }
 
   readonly #fail = (error: unknown): void => this.#stop(reasonOf(error))

@@ -20,6 +20,9 @@ export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' 
   readonly snapshot: Raft['snapshot']
 }
 
+/** A snapshot waits this long before it replaces the log. That covers the deployment of a reader. */
+const waitMs = 60_000
+
 export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Locate): MachineSinks<C, R> => {
   const { options, snapshots, codec, tuning, wiring, observed, state$, scheduler, warn } = config
   const { stateMachine } = options
@@ -40,7 +43,7 @@ export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Loca
     scheduler,
   })
   const maxEveryBytes = Math.max(1, tuning.maxLogBytes - tuning.maxCommandBytes)
-  const policy = snapshotPolicy({ ...location.policy, maxEveryBytes, scheduler, warn })
+  const policy = snapshotPolicy({ ...location.policy, maxEveryBytes, scheduler, warn, ...(wiring.compactsAtOnce !== true && { waitMs }) })
   const hung = watchHungMachine(config)
   return {
     sinks: [

@@ -44,7 +44,7 @@ import type { State } from '../../../../src/store/values/state.js'
 import { transitions } from '../../../base/rx/transitions.js'
 import type { Outbox, PendingCommand } from '../../dispatch/outbox.js'
 import { firstLiveValue, validQueryKey } from '../../read/queryError.js'
-import { externalStore, type StateReader, untilStopped } from '../../read/stateReader.js'
+import { externalStore, type StateReader, statesUntilStopped, untilStopped } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
 import { ConnectionLost } from '../socket.js'
 import { createResultSelector, type Freshness } from './resultSelector.js'
@@ -164,7 +164,7 @@ class QueryClient implements PageQueries {
         return selectResult(result, freshnessOf(result, layers), layers)
       }
       const result$ = merge(this.#interestIn(key), this.#changed$, outbox.changed$, this.page$).pipe(map(current), distinctUntilChanged())
-      return { current, result$: untilStopped(result$, stopped$) }
+      return { current, result$: statesUntilStopped(result$, stopped$, this.page) }
     }
     return {
       query$: (name: string, args?: unknown, choice?: ResultChoice) => follow(name, args, resultInOf(choice)).result$,

@@ -47,7 +47,7 @@ export const differingReplica: Scenario = {
     cluster.server(wrong).shrink().subscribe()
     cluster.run(500)
     cluster.crash(right)
-    const restored = record(cluster.start(away).raft.restore$)
+    const restored = record(cluster.start(away).raft.restored$)
     cluster.run(4_000)
     if (restored.values.length > 0) say('sends no snapshot', `${away} has the snapshot of ${wrong}`)
     else if (last(cluster.server(wrong).raft.role$) !== 'Leader') say('sends no snapshot', `${wrong} was not asked for one`)

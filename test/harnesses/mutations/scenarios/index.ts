@@ -3,6 +3,7 @@ import { applications, replicatedStore } from './application.js'
 import { idleArchive, twoClusters } from './archiveWriters.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
+import { applyCh, droppedWrite } from './applyCh.js'
 import { calls } from './calls.js'
 import { commandLine } from './commandLine.js'
 import { onCall } from './onCall.js'
@@ -90,6 +91,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   leases,
   ended,
   calls,
+  applyCh,
+  droppedWrite,
   lateAnswers,
   successors,
   commitNotices,

@@ -7,6 +7,7 @@ import { MonotonicClock } from '../../../../streams/testing/simulate/monotonicCl
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../../streams/raft/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
+import { commandsOf } from '../../../given.js'
 
 const ids = ['n1', 'n2', 'n3']
 const readEveryMs = 3
@@ -43,7 +44,7 @@ export const leases: Scenario = {
         electionTimeoutMs: { min: 300, max: 305 },
         leases: { maxClockDrift: 0.2 },
       })
-      server.apply$.subscribe(({ command }) => seen.push(command))
+      commandsOf(server).subscribe(({ command }) => seen.push(command))
       server.start()
       return { id, gate, clock, server, seen, leads: false }
     })

@@ -6,6 +6,7 @@ import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNet
 import { type MemoryStorage, memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { findings, type Scenario, spread } from './scenario.js'
+import { commandsOf } from '../../../given.js'
 
 const roundMs = 3_000
 const rounds = 6
@@ -66,7 +67,7 @@ export const lostDisks: Scenario = {
         const words: string[] = []
         applied.set(id, words)
         const server = createRaft({ id, network: network.join(id), storage: disks.get(id)!.storage, codec: utf8, scheduler, random })
-        server.apply$.subscribe(({ command }) => words.push(command))
+        commandsOf(server).subscribe(({ command }) => words.push(command))
         server.stopped$.subscribe((reason) => {
           if (reason._tag !== 'Killed') say('stopped alone', `${id}: ${reason._tag}: ${'message' in reason ? reason.message : ''}`)
         })

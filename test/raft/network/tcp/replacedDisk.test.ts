@@ -9,6 +9,7 @@ import { memoryStorage, type MemoryStorage } from '../../../../streams/raft/stor
 import { utf8 } from '../../../../streams/raft/wire/codec.js'
 import { host, incarnationOf, nowhere } from './cluster.js'
 import { ignoreStalls } from '../../../stalls.js'
+import { commandsOf } from '../../../given.js'
 
 ignoreStalls()
 
@@ -44,7 +45,9 @@ const cluster = () => {
     const server = createRaft({ id, network, storage, codec: utf8, electionTimeoutMs: { min: 600, max: 1_200 } })
     const it: Running = { server, refused$: new ReplaySubject(100), applied$: new ReplaySubject(100) }
     server.rejected$.pipe(map(({ reason }) => reason)).subscribe(it.refused$)
-    server.apply$.pipe(map(({ command }) => command)).subscribe(it.applied$)
+    commandsOf(server)
+      .pipe(map(({ command }) => command))
+      .subscribe(it.applied$)
     running.set(id, it)
     server.start()
     addresses[id] = await firstValueFrom(network.listening$)
