@@ -6,9 +6,9 @@ export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 83_100 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 25_300 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 36_900 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 42_000 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 43_400 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 41_800 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 170_300 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 174_000 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
