@@ -35,6 +35,7 @@ it('every operator has its diagram', () => {
     'proposals',
     'reads',
     'snapshotPolicy',
+    'snapshotWait',
     'transfer',
     'inbound',
     'outbound',

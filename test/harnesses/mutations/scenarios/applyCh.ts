@@ -84,7 +84,7 @@ export const applyCh: Scenario = {
   },
 }
 
-/** A deposed leader closes when it knows its successor's entries to be committed, while its own are still on its disk. */
+/** A deposed leader closes when it knows the new entries to be committed, while its own are still on its disk. */
 export const droppedWrite: Scenario = {
   name: 'dropped write',
   checks: ['dropped write'],
