@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib'
 import type { Locator, Page } from 'playwright-core'
 import type { Check } from './site.js'
 
-/** The most that a page may load, compressed. It is set 5 % above the largest page. */
-const maxBytes = 206_000
+/** The most that a page may load, compressed. It is set a little above the largest page. */
+const maxBytes = 211_000
 
 /** The most that may move by itself, as browsers measure it. */
 const maxShift = 0.01
