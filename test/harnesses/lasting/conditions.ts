@@ -107,7 +107,7 @@ export const conditions: Readonly<Record<string, Condition>> = {
   fullDisk: ofDisk('full'),
   noRoomForSnapshot: {
     leaves: 'work',
-    options: { snapshots: { everyEntries: 40 } },
+    options: { snapshots: { everyEntries: 20 } }, // A snapshot waits for as many entries again.
     begin: (host) => (host.hasRoomForSnapshots = false),
     end: (host) => (host.hasRoomForSnapshots = true),
   },
@@ -138,7 +138,13 @@ export const conditions: Readonly<Record<string, Condition>> = {
     begin: (host) => host.setTurnMs(turnMs),
     end: (host) => host.setTurnMs(null),
   },
-  pausedOnce: { leaves: 'work', atAll: 'too', needsNotices: true, begin: (host) => setTimeout(() => host.pause(6_000), 4_000) },
+  pausedOnce: {
+    leaves: 'work',
+    atAll: 'too',
+    needsNotices: true,
+    settlesInMs: 15_000, // The pause ends after ten seconds, and the allowance for it delays a take-over.
+    begin: (host) => setTimeout(() => host.pause(6_000), 4_000),
+  },
   thinUplink,
   longJob,
   leases: { leaves: 'work', atAll: 'only', needsNotices: true, options: { leases: { maxClockDrift: 0.1 } } },
