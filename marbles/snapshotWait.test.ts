@@ -31,6 +31,6 @@ it('a snapshot is stored after its wait, or as soon as that is urgent', () => {
   expect(storedOf({ taken, urgent })).toBe('---------a-------b-')
 })
 
-it('it goes on waiting while it cannot be stored', () => {
+it('a snapshot goes on waiting while it cannot be stored', () => {
   expect(storedOf({ taken: '-a------------', busy: '--------bbb---' })).toBe('-----------a--')
 })
