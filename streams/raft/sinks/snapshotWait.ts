@@ -65,7 +65,8 @@ export class SnapshotWait {
   }
 
   readonly #look = (): void => {
-    const [snapshot, server] = [this.#snapshot, this.options.server()]
+    const snapshot = this.#snapshot
+    const server = this.options.server()
     this.#turn = undefined
     if (server === null || !this.#isOver(server)) return
     this.end()

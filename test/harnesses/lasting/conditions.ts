@@ -138,13 +138,7 @@ export const conditions: Readonly<Record<string, Condition>> = {
     begin: (host) => host.setTurnMs(turnMs),
     end: (host) => host.setTurnMs(null),
   },
-  pausedOnce: {
-    leaves: 'work',
-    atAll: 'too',
-    needsNotices: true,
-    settlesInMs: 15_000, // The pause ends after ten seconds, and the allowance for it delays a take-over.
-    begin: (host) => setTimeout(() => host.pause(6_000), 4_000),
-  },
+  pausedOnce: { leaves: 'work', atAll: 'too', needsNotices: true, begin: (host) => setTimeout(() => host.pause(6_000), 4_000) },
   thinUplink,
   longJob,
   leases: { leaves: 'work', atAll: 'only', needsNotices: true, options: { leases: { maxClockDrift: 0.1 } } },

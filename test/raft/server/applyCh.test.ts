@@ -39,6 +39,18 @@ describe('apply$', () => {
     expect([got.join(''), now(server.state$)!.log.base.index]).toEqual(['abcdefg', 8])
   })
 
+  it.each(['close', 'kill'] as const)('gives the log to a subscriber that comes after %s(), and completes', (end) => {
+    const { lead, run, scheduler } = alone()
+    const server = lead()
+    server.propose('a')
+    run(10)
+    void server[end]()
+    run(10)
+    const got = seen(server.apply$, print)
+    run(0)
+    expect([got, scheduler.step()]).toEqual([['a', '|'], false])
+  })
+
   const boom = (): never => JSON.parse('?') as never
 
   it.each<[string, Options['stateMachine'], string[]]>([

@@ -92,8 +92,8 @@ export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions):
 type FirstState = Snapshot | { readonly index: LogIndex; readonly data: null }
 
 /**
- * Where `fromNow` begins at a plain server. It asks no leader: commands might be committed before the answer, and no
- * state would make up for them.
+ * A plain server begins `fromNow` at its own commit index. A leader's answer would come later, and the reader would
+ * miss the commands that were committed meanwhile.
  */
 const committedNow = ({ state$ }: LogSources): Observable<FirstState> =>
   concat(state$, NEVER).pipe(map(({ commitIndex }) => ({ index: commitIndex, data: null })))

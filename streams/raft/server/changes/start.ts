@@ -11,9 +11,9 @@ export interface ChangesOptions extends WaitOptions {
   /** The `position` of the last change that the reader has. It may come from any server. Default: none. */
   readonly after?: string | null | undefined
   /**
-   * True: a reader without `after` skips the past. At a scan or a store, it begins with the present `State`, and so
-   * does a reader whose `after` is no position of this cluster. At a plain server, it begins behind the commands that
-   * this server knows to be committed. Default: false.
+   * True: a reader without `after` skips the past. A scan or a store gives it the present `State` first, and does the
+   * same if `after` is malformed or comes from another cluster. A plain server skips the commands that it knows to be
+   * committed. Default: false.
    */
   readonly fromNow?: boolean | undefined
 }

@@ -3,6 +3,7 @@ import {
   catchError,
   concat,
   concatMap,
+  defaultIfEmpty,
   defer,
   EMPTY,
   endWith,
@@ -31,7 +32,7 @@ const quietMs = 1_000
 const lastWriteMs = 5_000
 
 /**
- * The writes of a running server, one at a time: those of its loop, and those of its commit index.
+ * Writes the log and the commit index of a running server, one write at a time.
  *
  *   loop     a-b-c--------------d--|     |: close()
  *   storage  a-b-c----i---------d--i     i: the commit index
@@ -90,21 +91,19 @@ export class LogWrites {
   close(): Observable<unknown> {
     const { storage, scheduler } = this
     const giveUp = storage[givingUp] ?? identity
-    let isWritten = false
-    const written$ = concat(
-      this.#ofLoop$,
-      defer(() => of((isWritten = true))),
-    )
     // A storage takes no write after one that was given up.
-    const index$ = defer(() => (isWritten ? concat(this.#ofIndex$, this.#storeIndex$) : EMPTY))
-    const mayClose$ = index$.pipe(
+    const isWritten$ = this.#ofLoop$.pipe(ignoreElements(), endWith(true), giveUp, defaultIfEmpty(false))
+    const mayClose$ = defer(() => concat(this.#ofIndex$, this.#storeIndex$)).pipe(
       giveUp,
       ignoreElements(),
       endWith(true),
       timeout({ first: lastWriteMs, scheduler }),
       catchError(() => of(false)),
     )
-    return concat(giveUp(written$), mayClose$.pipe(concatMap((mayClose) => (mayClose ? storage.close() : EMPTY))))
+    return isWritten$.pipe(
+      concatMap((isWritten) => (isWritten ? mayClose$ : of(true))),
+      concatMap((mayClose) => (mayClose ? storage.close() : EMPTY)),
+    )
   }
 
   readonly #storeIndex$ = defer(() => {
