@@ -86,11 +86,12 @@ describe('the versions of a cluster', () => {
 
   it.each([
     ['one server had an older release, with which it cannot return', { n2: newest, n3: {} }, [9, 1]],
+    ['one server has the last release', { n2: newest, n3: { ...newest, version: 9 } }, [9, 3]],
     ['one server was never heard', { n2: newest }, [9, 1]],
     ['one state machine is older', { n2: newest, n3: { ...newest, stateMachineVersion: 2 } }, [newestVersion, 2]],
     [
       'later builds run too',
-      { n2: { version: 9, stateMachineVersion: 9 }, n3: { version: 9, stateMachineVersion: 9 } },
+      { n2: { version: 99, stateMachineVersion: 9 }, n3: { version: 99, stateMachineVersion: 9 } },
       [newestVersion, 3],
     ],
   ])('are the lowest that a member knows: %s', (_, others, expected) => {

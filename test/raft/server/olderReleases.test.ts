@@ -72,5 +72,5 @@ it('a leader without `leaderNoop` raises an older log that ends in a joint confi
   })
   for (const server of servers) server.start()
   run(3_000)
-  expect(now(servers[0]!.configuration$)).toMatchObject({ _tag: 'Simple', version: 9 })
+  expect(now(servers[0]!.configuration$)).toMatchObject({ _tag: 'Simple', version: 10 })
 })

@@ -118,7 +118,7 @@ it.each([4, 5])('a migration that was paused in format %d ends in the newest one
   start(ids, { version: 2, migrations, activation: 'manual' })
   pay('n2')
   run(1_000)
-  expect(ids.map(replicaOf)).toMatchObject(ids.map(() => ({ version: 2, logFormat: 6, state: { bank: { total: 501 } } })))
+  expect(ids.map(replicaOf)).toMatchObject(ids.map(() => ({ version: 2, logFormat: 7, state: { bank: { total: 501 } } })))
 })
 
 describe('in format 3', () => {

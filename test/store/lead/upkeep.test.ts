@@ -105,6 +105,16 @@ describe('a leader', () => {
     ])
   })
 
+  it('keeps the format of the last release until every member has this one', () => {
+    const { role$, cluster$, proposed, runUntil, become } = raftWith(1, 1)
+    role$.next('Leader')
+    runUntil(500)
+    cluster$.next(10)
+    become({ logFormat: 7 })
+    runUntil(1_000)
+    expect(proposed).toMatchObject([{ at: 500, entry: { _tag: 'Format', logFormat: 7 } }])
+  })
+
   it('raises the format only after the cluster version, and before the version of the application', () => {
     const { role$, cluster$, proposed, runUntil, become } = raftWith(1, 2)
     become({ logFormat: 5 })

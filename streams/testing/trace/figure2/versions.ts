@@ -10,7 +10,7 @@ import { must } from './must.js'
  */
 
 /** The newest version of the cluster that the servers of a trace know. */
-const newestVersion = 9
+const newestVersion = 10
 
 /** A server of an older version is not heard, so every member counts as this one at least. */
 const oldestPeerVersion = 9
