@@ -1,5 +1,5 @@
 import { classOf } from './options/kind.js'
-import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './store/format/size.js'
+import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './values/size.js'
 import { isObjectLiteral } from './records.js'
 
 /** A field has a name beside its value, and a large object keeps both in a hash table with free places. */

@@ -39,7 +39,7 @@ export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/defin
 export type { DueEvent, DueOptions, DueRun } from './store/jobs/due/options.js'
 export type { ScheduleEvent, ScheduleOptions, Tick } from './store/jobs/schedule.js'
 export type { Holder, JobOptions, Work } from './store/jobs/singleton.js'
-export type { IndexValue } from '../src/store/rows/order.js'
+export type { IndexValue } from '../src/values/rows/order.js'
 export type { StoreOptions } from './store/options.js'
 export { type ConnectedStore, connectStore } from './store/page/connectStore.js'
 export type { Connection } from './store/page/connection.js'
@@ -58,10 +58,10 @@ export type { PageStatus } from './store/page/status.js'
 export type { ExternalStore } from './store/read/stateReader.js'
 export { InvalidCommand } from '../src/store/reduce/rootReducer.js'
 export type { Migration } from '../src/store/versions/migration.js'
-export { applyPatches } from '../src/store/values/applyPatches.js'
+export { applyPatches } from '../src/values/applyPatches.js'
 export type { TimedChange } from './store/read/changes.js'
 export type { StoreChange } from './store/read/storeReader.js'
-export { type Answer, answer, type Decline, decline } from '../src/store/reduce/reply.js'
+export { type Answer, answer, type Decline, decline } from '../src/values/reply.js'
 export { shallow } from './store/read/shallow.js'
 export {
   type Recipe,
@@ -75,16 +75,7 @@ export { readSlice } from '../src/store/reduce/readSlice.js'
 export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/define/slice.js'
 export { filterRows, mapRows, tableFrom } from '../src/store/table/derived.js'
 export { table } from '../src/store/table/table.js'
-export type {
-  PageOptions,
-  RangeOptions,
-  Rows,
-  Selection,
-  SliceDraft,
-  Table,
-  TableDraft,
-  TableReads,
-} from '../src/store/values/tableTypes.js'
+export type { PageOptions, RangeOptions, Rows, Selection, SliceDraft, Table, TableDraft, TableReads } from '../src/values/tableTypes.js'
 export type { FormerCode } from './store/versions/formerCode.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
 export type { CommandMigration } from '../src/store/reduce/conversions.js'

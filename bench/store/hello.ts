@@ -1,4 +1,4 @@
-import { newestLogFormat } from '../../src/store/format/formats.js'
+import { newestLogFormat } from '../../src/values/formats.js'
 
 /** The first message of a new page with one slice. */
 export const helloOf = (token: string, slice: string): object => ({

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { ArchiveError } from '../../src/store/archive/archiveError.js'
 import type { ChangedRow } from '../../src/store/archive/changedRows.js'
-import { toJson } from '../../src/store/values/json.js'
+import { toJson } from '../../src/values/json.js'
 import { printable } from '../../streams/base/text/printable.js'
 import type { ArchiveChangesOptions, ArchivedChange } from '../../streams/open/archive/changes.js'
 import { textOption, wholeOption } from '../client/values.js'

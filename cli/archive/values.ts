@@ -1,4 +1,4 @@
-import { toJson } from '../../src/store/values/json.js'
+import { toJson } from '../../src/values/json.js'
 
 /* Shortens payloads and rows for a line of `rxraft archive log`, and for the dashboard. */
 

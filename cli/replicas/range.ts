@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { visit } from 'jsonc-parser'
-import { type IndexValue, isIndexValue } from '../../src/store/rows/order.js'
+import { type IndexValue, isIndexValue } from '../../src/values/rows/order.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Range } from '../../streams/open/admin/protocol.js'
 import { textOption, wholeOption } from '../client/values.js'

@@ -1,4 +1,4 @@
-import type { State } from '../store/values/state.js'
+import type { State } from '../values/state.js'
 import { unlessThrown } from '../thrown.js'
 import { partAt } from '../records.js'
 import { mapPairs, missingIn, without } from '../pairs.js'

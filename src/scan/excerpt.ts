@@ -1,5 +1,5 @@
-import { changedItems, changedKeys, type ItemChanges, keysOf } from '../store/values/changedParts.js'
-import type { State } from '../store/values/state.js'
+import { changedItems, changedKeys, type ItemChanges, keysOf } from '../values/changedParts.js'
+import type { State } from '../values/state.js'
 import { isObjectLiteral, partAt } from '../records.js'
 import type { Layout } from './layout.js'
 import { mapFields } from '../pairs.js'

@@ -2,7 +2,7 @@ import { freeze } from 'immer'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
 import { fieldsOf, isPlainRecord, lacks } from '../records.js'
-import { isRecord } from '../store/values/state.js'
+import { isRecord } from '../values/state.js'
 
 /*
  * A new top-level field of the seed is added to the state once. The log remembers the fields of all seeds, so a field

@@ -1,6 +1,6 @@
 import { freeze, isDraftable } from 'immer'
-import { knownItemChanges, knownKeyChanges } from '../store/values/changedParts.js'
-import { isRecord } from '../store/values/state.js'
+import { knownItemChanges, knownKeyChanges } from '../values/changedParts.js'
+import { isRecord } from '../values/state.js'
 
 /**
  * Freezes a state deeply. immer's own deep freeze stops at a frozen object, whose parts may still be mutable. This one

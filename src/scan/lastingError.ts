@@ -1,5 +1,5 @@
 import { isDraft } from 'immer'
-import { currentOf } from '../store/values/current.js'
+import { currentOf } from '../values/current.js'
 import { unlessThrown } from '../thrown.js'
 
 /** An error may refer to anything, such as a request with its socket. So the search for drafts has a limit. */

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Patch } from 'immer'
-import { diff } from '../store/values/diff.js'
+import { diff } from '../values/diff.js'
 import type { Code } from './code.js'
 import { comparable } from './comparable.js'
 import { partAt } from '../records.js'

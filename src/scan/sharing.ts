@@ -1,9 +1,9 @@
 import { freeze, type Patch } from 'immer'
 import { classOf } from '../options/kind.js'
 import { isSameTemporal } from '../options/temporal.js'
-import { changedItems, changedKeys, manyParts } from '../store/values/changedParts.js'
-import { gapsBetween } from '../store/values/gaps.js'
-import type { State } from '../store/values/state.js'
+import { changedItems, changedKeys, manyParts } from '../values/changedParts.js'
+import { gapsBetween } from '../values/gaps.js'
+import type { State } from '../values/state.js'
 import { isObjectLiteral, partAt } from '../records.js'
 
 /*

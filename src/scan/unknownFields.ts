@@ -1,5 +1,5 @@
 import { classOf } from '../options/kind.js'
-import type { State } from '../store/values/state.js'
+import type { State } from '../values/state.js'
 import { fieldsOf, isPlainRecord, lacks, partAt } from '../records.js'
 import type { Layout } from './layout.js'
 import { type Change, mapPairs, without } from '../pairs.js'

@@ -33,7 +33,7 @@ import {
 import { callOff } from '../../src/shards/copy.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
-import type { State } from '../../src/store/values/state.js'
+import type { State } from '../../src/values/state.js'
 import { type Reducer, reducer } from '../../src/store/reduce/reducer.js'
 import { slice } from '../store/define/slice.js'
 

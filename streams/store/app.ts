@@ -3,7 +3,7 @@ import type { Migration } from '../../src/store/versions/migration.js'
 import type { StoreOptions } from './options.js'
 import type { ConnectedStore } from './page/connectStore.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
-import type { Table } from '../../src/store/values/tableTypes.js'
+import type { Table } from '../../src/values/tableTypes.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 
 type AnySlices = Readonly<Record<string, AnySlice>>

@@ -17,10 +17,10 @@ import { checked } from '../../src/options/given.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from './createStore.js'
 import type { ConnectedStore } from './page/connectStore.js'
-import { applyPatches } from '../../src/store/values/applyPatches.js'
+import { applyPatches } from '../../src/values/applyPatches.js'
 import { untilStopped } from './read/stateReader.js'
-import { type State, tablesIn, withTables } from '../../src/store/values/state.js'
-import { fromJson, toJson } from '../../src/store/values/json.js'
+import { type State, tablesIn, withTables } from '../../src/values/state.js'
+import { fromJson, toJson } from '../../src/values/json.js'
 
 /**
  * A message from the Redux DevTools extension: a button was pressed. `state` is a state that it was sent, as

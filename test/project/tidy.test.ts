@@ -31,11 +31,12 @@ room('src/options')
 room('src/raft', 'src/options')
 room('src/service', 'src/raft')
 room('src/kv', 'src/service')
-room('src/store', 'src/service')
-room('src/scan', 'src/store')
+room('src/values', 'src/service')
+room('src/store', 'src/values')
+room('src/scan', 'src/values')
 room('src/shards', 'src/kv')
 room('streams/base', 'src/service')
-room('streams/raft', 'streams/base')
+room('streams/raft', 'streams/base', 'src/values')
 room('streams/lab', 'streams/raft', 'src/shards')
 room('streams/service', 'streams/raft')
 room('streams/kv', 'streams/service', 'src/shards')
@@ -51,8 +52,7 @@ describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
   const leadsUp = imports((i, path) => {
     const folder = Object.keys(rooms).find((name) => isIn(path, name))
-    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan', 'src/store/reduce/reply.ts', 'src/store/reduce/frozenResults.ts'))
-      return false
+    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan')) return false
     return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
   })
 
@@ -73,6 +73,7 @@ describe('imports go one way', () => {
     ['streams/store/define/slice.ts', '../../../src/kv/store.js'],
     ['streams/kv/text.ts', '../store/slice.js'],
     ['src/kv/store.ts', '../store/entry.js'],
+    ['src/scan/decide.ts', '../store/log/entry.js'],
     ['streams/base/warn.ts', '../index.js'],
     ['src/raft/step.ts', '../kv/store.js'],
     ['src/kv/store.ts', '../../streams/base/warn.js'],
@@ -129,21 +130,7 @@ it('the rooms of streams/store import one way', () => {
 
 describe('the rooms of src/store', () => {
   /** Each may import those before it. */
-  const order = [
-    'format',
-    'rows',
-    'values',
-    'table',
-    'reduce',
-    'changes',
-    'versions',
-    'log',
-    'dispatch',
-    'lead',
-    'query',
-    'page',
-    'archive',
-  ]
+  const order = ['format', 'table', 'reduce', 'changes', 'versions', 'log', 'dispatch', 'lead', 'query', 'page', 'archive']
   const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/store/${name}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
 
@@ -156,7 +143,7 @@ describe('the rooms of src/store', () => {
   })
 
   it('a violation is detected', () => {
-    const text = "import type { A } from '../log/entry.js'\nimport { b } from '../rows/lines.js'"
+    const text = "import type { A } from '../log/entry.js'\nimport { b } from '../format/shape.js'"
     expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/store/log/entry.ts'])
   })
 })
@@ -177,7 +164,7 @@ describe('only one module writes the entries of a store', () => {
 })
 
 describe('the code of the store', () => {
-  const store = (): ReadonlyArray<Source> => sourcesIn('src/store', 'streams/store', 'streams/react')
+  const store = (): ReadonlyArray<Source> => sourcesIn('src/values', 'src/store', 'streams/store', 'streams/react')
 
   it('declares and assigns one thing at a time', () => {
     expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])

@@ -23,7 +23,7 @@ import {
 } from '../../streams/store.js'
 import { database, write } from '../../streams/store/page/offline/database.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
-import { isTable } from '../../src/store/values/tableInternals.js'
+import { isTable } from '../../src/values/tableInternals.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { lockAsBrowsersDo } from '../base/browser/locks.js'
 import { writeFiles } from '../raft/storage/directoryText.js'

@@ -17,7 +17,7 @@ import { mapSlice, mapStore } from '../../streams/shards/mapSlice.js'
 import { prefixText } from '../../streams/kv/prefix.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
 import { RootReducer, validatePageCommand } from '../../src/store/reduce/rootReducer.js'
-import type { State } from '../../src/store/values/state.js'
+import type { State } from '../../src/values/state.js'
 import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 

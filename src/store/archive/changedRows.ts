@@ -1,9 +1,9 @@
 import type { Patch } from 'immer'
-import { toJson } from '../values/json.js'
-import { childOf } from '../values/childOf.js'
-import { isRecord, type State } from '../values/state.js'
-import { measureOf } from '../values/measure.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { toJson } from '../../values/json.js'
+import { childOf } from '../../values/childOf.js'
+import { isRecord, type State } from '../../values/state.js'
+import { measureOf } from '../../values/measure.js'
+import { internals, isTable } from '../../values/tableInternals.js'
 
 /** A row of a table, or a value outside of tables, before and after a command. */
 export interface ChangedRow {

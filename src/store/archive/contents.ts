@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8 } from '../../platform.js'
 import * as shape from '../format/shape.js'
 import { decodeEntry } from '../log/entry.js'
 import type { CommittedEntry } from '../log/replica.js'
-import { lineFeed } from '../rows/byteLines.js'
+import { lineFeed } from '../../values/rows/byteLines.js'
 
 /*
  * The contents of an archive's objects, before compression (docs/inside/formats.md). Each begins with a line of JSON.

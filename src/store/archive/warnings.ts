@@ -1,4 +1,4 @@
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 import type { ReplicaState } from '../log/replica.js'
 import type { ArchiveObject, Base } from './names.js'
 

@@ -1,6 +1,6 @@
 import type { Patch } from 'immer'
-import { bytesOfBytes } from '../format/size.js'
-import { isBytes, maxDepth } from '../values/plain.js'
+import { bytesOfBytes } from '../../values/size.js'
+import { isBytes, maxDepth } from '../../values/plain.js'
 
 /*
  * A footprint estimates the bytes of the heap that something keeps alive. The length of an entry does not tell that:

@@ -1,10 +1,10 @@
 import { freeze, type Patch } from 'immer'
 import { lazy } from '../../lazy.js'
-import { keyOfHead } from '../rows/order.js'
-import type { PlacedTable } from '../values/state.js'
-import { diff } from '../values/diff.js'
-import { measureOf } from '../values/measure.js'
-import { fromJson } from '../values/json.js'
+import { keyOfHead } from '../../values/rows/order.js'
+import type { PlacedTable } from '../../values/state.js'
+import { diff } from '../../values/diff.js'
+import { measureOf } from '../../values/measure.js'
+import { fromJson } from '../../values/json.js'
 import { addFootprint, footprintOfPatches, footprintOfValue, itemBytes } from './footprint.js'
 
 /*

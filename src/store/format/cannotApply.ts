@@ -1,5 +1,5 @@
 import { mayBeOfStore } from '../../dataKind.js'
-import { firstLogFormat, newestLogFormat } from './formats.js'
+import { firstLogFormat, newestLogFormat } from '../../values/formats.js'
 
 /** Stops this server as a `StateMachineError`. To skip the entry instead would make it diverge from the others. */
 export class CannotApply extends Error {

@@ -1,9 +1,9 @@
 import type { Patch } from 'immer'
 import type { Edit, TableEdit } from '../changes/edits.js'
 import { footprintOfValue } from '../changes/footprint.js'
-import { lineAt } from '../rows/deferred.js'
-import { isRecord, partAt, type State } from '../values/state.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { lineAt } from '../../values/rows/deferred.js'
+import { isRecord, partAt, type State } from '../../values/state.js'
+import { internals, isTable } from '../../values/tableInternals.js'
 
 /** An edit, and the name of its slice. */
 export interface SliceEdit {

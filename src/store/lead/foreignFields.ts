@@ -1,10 +1,10 @@
 import type { LoggedCommand } from '../format/command.js'
 import { type LogRules, sliceOf, type SliceRecipe } from '../reduce/rootReducer.js'
 import { warnOnce } from '../table/warnings.js'
-import { wholeDraft } from '../values/current.js'
-import { foreignFieldsOf, type Paths } from '../values/initialPaths.js'
-import { copyOf, isRecord, partAt, type State } from '../values/state.js'
-import { isTable } from '../values/tableInternals.js'
+import { wholeDraft } from '../../values/current.js'
+import { foreignFieldsOf, type Paths } from '../../values/initialPaths.js'
+import { copyOf, isRecord, partAt, type State } from '../../values/state.js'
+import { isTable } from '../../values/tableInternals.js'
 import type { SpeculativeState } from './inflight.js'
 
 /*

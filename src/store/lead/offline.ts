@@ -1,7 +1,7 @@
 import { atOnce } from '../../service/timeSlices.js'
 import { encodeEntry, encodeRequest, hashOfBatch, reduceEntry } from '../log/entry.js'
 import type { StoreCommand } from '../format/command.js'
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 import type { ReplicaState } from '../log/replica.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
 import { type LeaderContext, reduceBatches } from './reduce.js'

@@ -1,9 +1,9 @@
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 import type { StoreEntry } from '../log/entry.js'
 import type { ReplicaState } from '../log/replica.js'
-import { foreignFieldsOf, hasPath, newPathsOf, parsePath, type Paths } from '../values/initialPaths.js'
-import { partAt, type State } from '../values/state.js'
-import { isTable } from '../values/tableInternals.js'
+import { foreignFieldsOf, hasPath, newPathsOf, parsePath, type Paths } from '../../values/initialPaths.js'
+import { partAt, type State } from '../../values/state.js'
+import { isTable } from '../../values/tableInternals.js'
 
 /** Says what may surprise the author of `initial` when the replica applies this entry. Null if nothing does. */
 export const warningAboutPaths = (initial: State, replica: ReplicaState, entry: StoreEntry): string | null => {

@@ -3,10 +3,10 @@ import { type ClientLimits, defaultClientLimits } from '../../service/limits.js'
 import { admit, type OnSessionEnd, remember } from '../../service/sessions.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { footprintOfValue, itemBytes } from '../changes/footprint.js'
-import { toJson } from '../values/json.js'
+import { toJson } from '../../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
 import { addReceipt, expireOutcomes, findReceipt, type LastBatch } from './receipts.js'
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 import type {
   AppliedResult,
   BatchAnswer,

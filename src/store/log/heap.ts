@@ -1,14 +1,14 @@
 import { hasSameItems } from '../../hasSameItems.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LoggedIndexes } from '../format/versioned.js'
-import { inMiB } from '../format/size.js'
+import { inMiB } from '../../values/size.js'
 import { CannotApply } from '../format/cannotApply.js'
-import { measureSliced } from '../values/measure.js'
-import type { Contents } from '../rows/contents.js'
-import type { Lines } from '../rows/lines.js'
+import { measureSliced } from '../../values/measure.js'
+import type { Contents } from '../../values/rows/contents.js'
+import type { Lines } from '../../values/rows/lines.js'
 import { areCounted, withCountedIndexes } from '../table/counted.js'
-import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
-import { partAt, type PlacedTable, type State } from '../values/state.js'
+import { type AnyTable, internals, isTable } from '../../values/tableInternals.js'
+import { partAt, type PlacedTable, type State } from '../../values/state.js'
 
 /* Stops a server with a clear error before new indexes would make it run out of memory. */
 

@@ -3,7 +3,7 @@ import type { RememberedAnswer } from '../../service/sessions.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { Reply } from '../format/command.js'
 import { expiredProblem, isBuiltInProblem } from '../format/problems.js'
-import { fromJson, toJson } from '../values/json.js'
+import { fromJson, toJson } from '../../values/json.js'
 
 /*
  * A receipt is what stays of a session that has ended: the serial, the hash and the outcomes of its last batch. The log

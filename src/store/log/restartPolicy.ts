@@ -1,6 +1,6 @@
 import { logIndex } from '../../raft/ids.js'
 import type { Log } from '../../raft/state/log.js'
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 import type { ReplicaState } from './replica.js'
 
 /*

@@ -1,12 +1,12 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import * as shape from '../format/shape.js'
-import { type Contents, counts, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
-import { entriesOf, type Fields, isLeftOut } from '../rows/entries.js'
-import { type LineReader, readLineOrRest, readTree, skipTree } from '../rows/lineReader.js'
-import { createPacer, type Lines, linesIn, noLines, textsIn } from '../rows/lines.js'
+import { type Contents, counts, hashOfLine, type Index, isSameIndex, parseRow } from '../../values/rows/contents.js'
+import { entriesOf, type Fields, isLeftOut } from '../../values/rows/entries.js'
+import { type LineReader, readLineOrRest, readTree, skipTree } from '../../values/rows/lineReader.js'
+import { createPacer, type Lines, linesIn, noLines, textsIn } from '../../values/rows/lines.js'
 import { tableOf } from '../table/table.js'
-import { partAt, type State, tablesIn, withPartAt } from '../values/state.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { partAt, type State, tablesIn, withPartAt } from '../../values/state.js'
+import { internals, isTable } from '../../values/tableInternals.js'
 import { indexesMark, serializeState, type StoredHashOf } from './stateLines.js'
 
 /*

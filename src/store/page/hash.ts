@@ -1,5 +1,5 @@
 import { shared, type TimeSliced } from '../../service/timeSlices.js'
-import { joinIntoChunks, jsonPieces } from '../values/json.js'
+import { joinIntoChunks, jsonPieces } from '../../values/json.js'
 
 const hashes = new WeakMap<object, () => TimeSliced<string>>()
 

@@ -1,5 +1,5 @@
 import { hasValue, parseQueryKey, queryKey, type QueryRefused, type QueryResult, refuseQuery, type WireResult } from '../query/results.js'
-import { toJson } from '../values/json.js'
+import { toJson } from '../../values/json.js'
 import { lastResult, liveResult, type SubscriptionsState } from './subscriptions.js'
 
 /*

@@ -1,7 +1,7 @@
 import { atOnce } from '../../service/timeSlices.js'
 import type { Transition } from '../../transition.js'
-import type { State } from '../values/state.js'
-import { minJsonLength } from '../values/plain.js'
+import type { State } from '../../values/state.js'
+import { minJsonLength } from '../../values/plain.js'
 import { hashPart } from './hash.js'
 import type { Ask, QueryLimits, Ready } from './messages.js'
 import {

@@ -1,4 +1,4 @@
-import type { State } from '../values/state.js'
+import type { State } from '../../values/state.js'
 import { DependencyIndex } from './dependencyIndex.js'
 import { type Dependency, type LookupResults, TrackedRun } from './tracking.js'
 

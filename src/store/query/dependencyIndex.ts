@@ -1,9 +1,9 @@
 import { hasSameItems } from '../../hasSameItems.js'
-import { type AnyRecord, shapeOf } from '../values/diff.js'
-import { gapsBetween } from '../values/gaps.js'
-import type { IndexDefinition } from '../rows/contents.js'
+import { type AnyRecord, shapeOf } from '../../values/diff.js'
+import { gapsBetween } from '../../values/gaps.js'
+import type { IndexDefinition } from '../../values/rows/contents.js'
 import { sharedChangesBetween, type TableChanges } from '../table/changes.js'
-import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
+import { type AnyTable, internals, isTable } from '../../values/tableInternals.js'
 import { valuesAt } from '../table/lookup.js'
 import { type Dependency, marks } from './tracking.js'
 

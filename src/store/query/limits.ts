@@ -1,6 +1,6 @@
 import { utf8Length } from '../../platform.js'
-import { isRecord } from '../values/state.js'
-import { isSelection } from '../values/tableInternals.js'
+import { isRecord } from '../../values/state.js'
+import { isSelection } from '../../values/tableInternals.js'
 import { trackedBy } from './tracking.js'
 
 export interface ResultSize {

@@ -1,6 +1,6 @@
 import type { Search } from './tracking.js'
-import { isRecord, type State } from '../values/state.js'
-import { fromJson, toJson } from '../values/json.js'
+import { isRecord, type State } from '../../values/state.js'
+import { fromJson, toJson } from '../../values/json.js'
 
 /*
  * The results of queries, as parts of a page's state. The name of such a part is the key of its query:

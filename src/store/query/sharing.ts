@@ -1,7 +1,7 @@
 import type { Patch } from 'immer'
-import { applyPatches } from '../values/applyPatches.js'
-import { stateToJson } from '../values/json.js'
-import { isRecord, type State } from '../values/state.js'
+import { applyPatches } from '../../values/applyPatches.js'
+import { stateToJson } from '../../values/json.js'
+import { isRecord, type State } from '../../values/state.js'
 
 /** Structural sharing: a copy of `next` that takes its equal parts from `former`, also the items that have moved. */
 export const shareParts = <T>(next: T, former: unknown): T => {

@@ -1,9 +1,9 @@
-import { findFlaw } from '../values/plain.js'
-import { type AnyRecord, shapeOf } from '../values/diff.js'
-import { partAt, type PlacedTable, type State } from '../values/state.js'
-import { type AnySelection, type AnyTable, internals, isSelection, isTable, reach } from '../values/tableInternals.js'
+import { findFlaw } from '../../values/plain.js'
+import { type AnyRecord, shapeOf } from '../../values/diff.js'
+import { partAt, type PlacedTable, type State } from '../../values/state.js'
+import { type AnySelection, type AnyTable, internals, isSelection, isTable, reach } from '../../values/tableInternals.js'
 import { type Lookup, lookUpRows } from '../table/lookup.js'
-import { forReaders, originalOf } from '../values/forReaders.js'
+import { forReaders, originalOf } from '../../values/forReaders.js'
 
 /* Dependency tracking: a view or a query reads the state through proxies, which record the paths that it uses. */
 

@@ -1,6 +1,6 @@
-import type { State } from '../values/state.js'
-import { ignoreRejection } from '../values/ignoreRejection.js'
-import { shapeOf } from '../values/diff.js'
+import type { State } from '../../values/state.js'
+import { ignoreRejection } from '../../values/ignoreRejection.js'
+import { shapeOf } from '../../values/diff.js'
 import type { TrackedRun } from './tracking.js'
 
 /** Runs a view: the query without arguments that each page follows. Throws if its result is not a state. */

@@ -1,7 +1,7 @@
-import { type AnyRecord, shapeOf } from '../values/diff.js'
-import { isTable } from '../values/tableInternals.js'
+import { type AnyRecord, shapeOf } from '../../values/diff.js'
+import { isTable } from '../../values/tableInternals.js'
 import { lookUpRows, valuesAt } from '../table/lookup.js'
-import type { Table } from '../values/tableTypes.js'
+import type { Table } from '../../values/tableTypes.js'
 import { marks, trackedBy } from './tracking.js'
 
 /** A value by which items are found, such as the id of a user or of a team. */

@@ -1,6 +1,6 @@
 import type { Guard } from '../../inheritedNames.js'
 import { shareWeakMap } from '../../platform.js'
-import type { State } from '../values/state.js'
+import type { State } from '../../values/state.js'
 import type { ReducerContext } from './reducer.js'
 
 /** Gives a reducer another context: that of a former format, or one that is watched. */

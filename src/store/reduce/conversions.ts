@@ -1,11 +1,11 @@
 import type { Conversions } from '../format/versioned.js'
 import { type LoggedCommand, normalizeCommand, type StoreCommand } from '../format/command.js'
-import { clonePlain } from '../values/json.js'
-import { findFlaw } from '../values/plain.js'
+import { clonePlain } from '../../values/json.js'
+import { findFlaw } from '../../values/plain.js'
 import { CannotApply } from '../format/cannotApply.js'
 import { frozenCopy, type RootReducer } from './rootReducer.js'
-import { ignoreRejection } from '../values/ignoreRejection.js'
-import { supports } from '../format/formats.js'
+import { ignoreRejection } from '../../values/ignoreRejection.js'
+import { supports } from '../../values/formats.js'
 
 /**
  * Converts a command of the previous version, or returns null to refuse it. It receives the output of the schema, and

@@ -1,7 +1,7 @@
 import { fillsOwnOutput, withSchemaDefaults } from '../../options/schemaDefaults.js'
 import { outputIfValid } from '../../options/standardSchema.js'
 import { type LoggedCommand, normalizeCommand } from '../format/command.js'
-import { findFlaw } from '../values/plain.js'
+import { findFlaw } from '../../values/plain.js'
 import { frozenCopy, type RootReducer } from './rootReducer.js'
 
 /**

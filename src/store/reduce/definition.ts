@@ -1,4 +1,4 @@
-import type { WithCloneInput } from '../values/tableInternals.js'
+import type { WithCloneInput } from '../../values/tableInternals.js'
 import type { AnyReducer } from './reducer.js'
 
 /** The key of a slice's definition. Its other keys are the names of reducers. */

@@ -1,10 +1,10 @@
 import { isDraft, original } from 'immer'
-import { wholeDraft } from '../values/current.js'
-import { isKnown } from '../values/measure.js'
-import { isBytes } from '../values/plain.js'
+import { wholeDraft } from '../../values/current.js'
+import { isKnown } from '../../values/measure.js'
+import { isBytes } from '../../values/plain.js'
 import { areSameBytes } from '../../platform.js'
-import { copyOfBytes } from '../values/bytes.js'
-import { isRecord } from '../values/state.js'
+import { copyOfBytes } from '../../values/bytes.js'
+import { isRecord } from '../../values/state.js'
 
 /*
  * Immer makes no draft of bytes, and they cannot be frozen. A reducer that wrote to those of a state would change it

@@ -1,8 +1,8 @@
-import { type Contents, entriesOfLine, type IndexDefinition } from '../rows/contents.js'
-import { type Difference, difference } from '../rows/difference.js'
-import type { Lines } from '../rows/lines.js'
-import { headOfLine, keyOfHead } from '../rows/order.js'
-import type { RowChange } from '../values/tableInternals.js'
+import { type Contents, entriesOfLine, type IndexDefinition } from '../../values/rows/contents.js'
+import { type Difference, difference } from '../../values/rows/difference.js'
+import type { Lines } from '../../values/rows/lines.js'
+import { headOfLine, keyOfHead } from '../../values/rows/order.js'
+import type { RowChange } from '../../values/tableInternals.js'
 import { frozenRowOfLine } from './rowText.js'
 
 /** The changes from one table to another. Each form of them is made when it is first asked for. */

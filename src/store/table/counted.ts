@@ -1,9 +1,9 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LoggedIndexes } from '../format/versioned.js'
-import { countIndexBytes, counts } from '../rows/contents.js'
-import type { Fields } from '../rows/entries.js'
-import { internals } from '../values/tableInternals.js'
-import { type PlacedTable, type State, tablesIn, withPartAt } from '../values/state.js'
+import { countIndexBytes, counts } from '../../values/rows/contents.js'
+import type { Fields } from '../../values/rows/entries.js'
+import { internals } from '../../values/tableInternals.js'
+import { type PlacedTable, type State, tablesIn, withPartAt } from '../../values/state.js'
 import { tableOf } from './table.js'
 
 /*

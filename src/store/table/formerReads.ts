@@ -1,6 +1,6 @@
 import { type Check, must, text } from '../../options/checks.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { supports } from '../format/formats.js'
+import { supports } from '../../values/formats.js'
 
 /*
  * Before format 4 a table refused fewer searches, had other cursors and messages, and had no property `rows`. The

@@ -1,6 +1,6 @@
 import { current, freeze, type Immer, isDraft, original } from 'immer'
-import { fromJson, stateToJson } from '../values/json.js'
-import { isRecord } from '../values/state.js'
+import { fromJson, stateToJson } from '../../values/json.js'
+import { isRecord } from '../../values/state.js'
 import { isLarge, LargeField } from './largeField.js'
 import { ProxiedParts } from './proxiedParts.js'
 import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'

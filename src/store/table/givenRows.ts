@@ -1,8 +1,8 @@
 import { isDraft } from 'immer'
-import { fromJson } from '../values/json.js'
-import { isKnown } from '../values/measure.js'
-import { isBytes } from '../values/plain.js'
-import { isRecord } from '../values/state.js'
+import { fromJson } from '../../values/json.js'
+import { isKnown } from '../../values/measure.js'
+import { isBytes } from '../../values/plain.js'
+import { isRecord } from '../../values/state.js'
 import { type FieldChanges, GivenRow, type GivenRowOptions } from './givenRow.js'
 
 /*

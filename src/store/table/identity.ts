@@ -1,6 +1,6 @@
-import { hashOfLine } from '../rows/contents.js'
-import { forReaders } from '../values/forReaders.js'
-import { isBytes } from '../values/plain.js'
+import { hashOfLine } from '../../values/rows/contents.js'
+import { forReaders } from '../../values/forReaders.js'
+import { isBytes } from '../../values/plain.js'
 import { frozenRowOfLine } from './rowText.js'
 
 /*

@@ -1,6 +1,6 @@
 import { isDraft, isDraftable, original } from 'immer'
-import { fromJson, stateToJson } from '../values/json.js'
-import { wholeDraft } from '../values/current.js'
+import { fromJson, stateToJson } from '../../values/json.js'
+import { wholeDraft } from '../../values/current.js'
 import { ProxiedParts } from './proxiedParts.js'
 
 /*

@@ -1,6 +1,6 @@
-import type { Contents } from '../rows/contents.js'
-import { partAt, type PlacedTable } from '../values/state.js'
-import type { AnyTable } from '../values/tableInternals.js'
+import type { Contents } from '../../values/rows/contents.js'
+import { partAt, type PlacedTable } from '../../values/state.js'
+import type { AnyTable } from '../../values/tableInternals.js'
 import { DraftedTable } from './draft.js'
 import { inspectKey } from './reads.js'
 

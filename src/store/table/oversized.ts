@@ -1,10 +1,10 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { type FormatRules, supports } from '../format/formats.js'
-import { type Contents, headOfEntry, type Index, jsonOfLine } from '../rows/contents.js'
-import { lineAt } from '../rows/deferred.js'
-import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead, valueAt } from '../rows/entries.js'
-import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
-import { headOfLine, keyOfHead } from '../rows/order.js'
+import { type FormatRules, supports } from '../../values/formats.js'
+import { type Contents, headOfEntry, type Index, jsonOfLine } from '../../values/rows/contents.js'
+import { lineAt } from '../../values/rows/deferred.js'
+import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead, valueAt } from '../../values/rows/entries.js'
+import { createPacer, type Lines, linesIn, linesOf } from '../../values/rows/lines.js'
+import { headOfLine, keyOfHead } from '../../values/rows/order.js'
 
 /* Refuses rows that an index cannot hold: their array would have too many entries, or they have two arrays. */
 

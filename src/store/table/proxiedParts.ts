@@ -1,4 +1,4 @@
-import { wholeDraft } from '../values/current.js'
+import { wholeDraft } from '../../values/current.js'
 
 /** Returns the proxy that the reducer gets for a part of a draft, or the part itself. */
 export type ShowPart = (key: PropertyKey, part: unknown) => unknown

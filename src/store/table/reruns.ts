@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
-import { isCloneError } from '../values/cloneAdvice.js'
-import type { WithCloneInput } from '../values/tableInternals.js'
+import { isCloneError } from '../../values/cloneAdvice.js'
+import type { WithCloneInput } from '../../values/tableInternals.js'
 import { withoutDrafts } from './withoutDrafts.js'
 import { GivenRows, type RunPurpose } from './givenRows.js'
 import { Suspects } from './looseRows.js'

@@ -1,6 +1,6 @@
 import { type Immer, isDraft, original } from 'immer'
-import { currentOf } from '../values/current.js'
-import { isBytes } from '../values/plain.js'
+import { currentOf } from '../../values/current.js'
+import { isBytes } from '../../values/plain.js'
 import type { ProxiedParts } from './proxiedParts.js'
 import { inspectKey } from './reads.js'
 

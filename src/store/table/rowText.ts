@@ -1,9 +1,9 @@
 import { freeze } from 'immer'
-import { describeFlaw, findFlaw } from '../values/plain.js'
-import { jsonOfLine } from '../rows/contents.js'
-import { headOfKey } from '../rows/order.js'
+import { describeFlaw, findFlaw } from '../../values/plain.js'
+import { jsonOfLine } from '../../values/rows/contents.js'
+import { headOfKey } from '../../values/rows/order.js'
 import { kindOf } from '../../options/kind.js'
-import { fromJson, stateToJson } from '../values/json.js'
+import { fromJson, stateToJson } from '../../values/json.js'
 import { hasFormerReads } from './formerReads.js'
 
 /** Throws unless a program's key is a text. */

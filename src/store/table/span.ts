@@ -1,12 +1,12 @@
 import { hasSameItems } from '../../hasSameItems.js'
-import { type Contents, headOfEntry, type Index, isSameIndex } from '../rows/contents.js'
-import { above, type Lines, linesIn, rankOf } from '../rows/lines.js'
-import { missingIn, type RequiredFields, type Run, runsWithValues } from '../rows/nulls.js'
-import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
+import { type Contents, headOfEntry, type Index, isSameIndex } from '../../values/rows/contents.js'
+import { above, type Lines, linesIn, rankOf } from '../../values/rows/lines.js'
+import { missingIn, type RequiredFields, type Run, runsWithValues } from '../../values/rows/nulls.js'
+import { headOfKey, headOfLine, keyOfHead } from '../../values/rows/order.js'
 import { sharedChangesBetween } from './changes.js'
-import type { Reach } from '../values/tableInternals.js'
+import type { Reach } from '../../values/tableInternals.js'
 import { checkIndex } from './oversized.js'
-import { lineAt } from '../rows/deferred.js'
+import { lineAt } from '../../values/rows/deferred.js'
 
 /* A span is the result of a range scan: positions in a sorted tree. No row is read until it is iterated. */
 

@@ -9,13 +9,13 @@ import {
   noContents,
   withIndexes,
   withRow,
-} from '../rows/contents.js'
-import { linesIn } from '../rows/lines.js'
-import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
+} from '../../values/rows/contents.js'
+import { linesIn } from '../../values/rows/lines.js'
+import { headOfKey, headOfLine, keyOfHead } from '../../values/rows/order.js'
 import { list } from '../../options/checks.js'
 import { checkString } from './formerReads.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { stateToJson } from '../values/json.js'
+import { stateToJson } from '../../values/json.js'
 import { changesBetween } from './changes.js'
 import { sharedRowOfLine } from './identity.js'
 import {
@@ -25,12 +25,12 @@ import {
   type RowChange,
   type TableInternals,
   type TableRun,
-} from '../values/tableInternals.js'
+} from '../../values/tableInternals.js'
 import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
-import type { Table } from '../values/tableTypes.js'
-import { lineAt } from '../rows/deferred.js'
+import type { Table } from '../../values/tableTypes.js'
+import { lineAt } from '../../values/rows/deferred.js'
 
 /**
  * Creates an empty table: a large collection of rows with string keys and indexes. Use it as the `initial` of a slice,

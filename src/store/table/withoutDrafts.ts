@@ -1,6 +1,6 @@
 import { isDraft, isDraftable } from 'immer'
-import { currentOf } from '../values/current.js'
-import { isRecord } from '../values/state.js'
+import { currentOf } from '../../values/current.js'
+import { isRecord } from '../../values/state.js'
 
 /** The value with the current value of each draft in it, so that the engine can clone it. */
 export const withoutDrafts = (value: unknown): unknown => {

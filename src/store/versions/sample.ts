@@ -1,6 +1,6 @@
-import { forReaders } from '../values/forReaders.js'
-import { isRecord, type State } from '../values/state.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { forReaders } from '../../values/forReaders.js'
+import { isRecord, type State } from '../../values/state.js'
+import { internals, isTable } from '../../values/tableInternals.js'
 import { areBothEmpty, isSameLeaf, memberOf, type Written } from './written.js'
 
 /*

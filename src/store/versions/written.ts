@@ -1,8 +1,8 @@
 import { byBytes } from '../../service/order.js'
-import { stateToJson } from '../values/json.js'
-import { isBytes } from '../values/plain.js'
-import { isRecord } from '../values/state.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { stateToJson } from '../../values/json.js'
+import { isBytes } from '../../values/plain.js'
+import { isRecord } from '../../values/state.js'
+import { internals, isTable } from '../../values/tableInternals.js'
 
 /*
  * The values that a command has written. A new collection is one, also if it is empty. A deletion writes none, and

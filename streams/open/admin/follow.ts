@@ -1,6 +1,6 @@
 import { exhaustMap, filter, firstValueFrom, ignoreElements, interval, map, merge, type Observable, scan, type SchedulerLike } from 'rxjs'
 import { whenAborted } from '../../base/abort.js'
-import { toJson } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/values/json.js'
 import type { Caller } from './answers.js'
 import type { Lines } from './lines.js'
 import { done, type Ending, refused } from './protocol.js'

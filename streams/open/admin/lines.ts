@@ -1,7 +1,7 @@
 import { type BehaviorSubject, filter, map, mergeMap, type Observable, skip } from 'rxjs'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
-import { toJson } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/values/json.js'
 import type { LiveChange, LiveScan } from '../../raft/scan/live.js'
 import { positionText } from '../../raft/server/changes/position.js'
 import { scanReducer } from './dashboard.js'

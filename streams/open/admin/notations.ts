@@ -1,8 +1,8 @@
-import { childOf } from '../../../src/store/values/childOf.js'
-import { escapeKey, jsonPieces, toJson } from '../../../src/store/values/json.js'
-import { measureOf } from '../../../src/store/values/measure.js'
-import { isRecord, tablesOfSlice } from '../../../src/store/values/state.js'
-import { internals, isTable } from '../../../src/store/values/tableInternals.js'
+import { childOf } from '../../../src/values/childOf.js'
+import { escapeKey, jsonPieces, toJson } from '../../../src/values/json.js'
+import { measureOf } from '../../../src/values/measure.js'
+import { isRecord, tablesOfSlice } from '../../../src/values/state.js'
+import { internals, isTable } from '../../../src/values/tableInternals.js'
 import { indexesOf } from './showRows.js'
 
 /** How a kind of state is written as JSON for an operator. */

@@ -5,7 +5,7 @@ import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, isBeginning, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/changes/position.js'
 import { changesIn, type TimedChange } from '../../store/read/changes.js'

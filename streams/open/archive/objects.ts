@@ -21,7 +21,7 @@ import {
   type SegmentSummary,
 } from '../../../src/store/archive/names.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { concatBytes } from '../../../src/store/rows/byteLines.js'
+import { concatBytes } from '../../../src/values/rows/byteLines.js'
 import { inPieces } from '../../store/log/snapshots.js'
 import { randomHex } from '../../raft/storage/disk/randomHex.js'
 import { describeThrown } from '../../base/text/thrown.js'

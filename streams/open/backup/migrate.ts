@@ -11,7 +11,7 @@ import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { replicaOf } from '../../store/log/snapshots.js'
 import { BackupError, contentsIn } from './format.js'
 import { bytesOf } from './restore.js'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { known } from '../../../src/options/given.js'
 import { appNames } from '../../store/appNames.js'
 

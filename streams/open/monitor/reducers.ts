@@ -1,5 +1,5 @@
 import { leads } from '../../../src/raft/state/server.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { supports } from '../../../src/values/formats.js'
 import { isBuiltInProblem } from '../../../src/store/format/problems.js'
 import { poisonProblem } from '../../../src/store/log/attempts.js'
 import { declinedProblem, type RootReducer } from '../../../src/store/reduce/rootReducer.js'

@@ -21,7 +21,7 @@ import {
 import { logIndex } from '../../../src/raft/ids.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { CannotApply } from '../../../src/store/format/cannotApply.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { supports } from '../../../src/values/formats.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
 import type { UnindexedRows } from '../../../src/store/log/restartPolicy.js'
 import {
@@ -32,8 +32,8 @@ import {
   serializeWithIndexes,
   storedHashesOf,
 } from '../../../src/store/log/storedIndexes.js'
-import type { LineReader } from '../../../src/store/rows/lineReader.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { LineReader } from '../../../src/values/rows/lineReader.js'
+import type { State } from '../../../src/values/state.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { StateInPieces } from '../../raft/stateMachine/snapshotInPieces.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'

@@ -1,6 +1,6 @@
 import { concatMap, defer, EMPTY, expand, forkJoin, map, type Observable, type ObservableInput, of, type SchedulerLike, take } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import type { LineReader } from '../../../src/store/rows/lineReader.js'
+import type { LineReader } from '../../../src/values/rows/lineReader.js'
 import { freeBytes } from '../../base/freeBytes.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'

@@ -1,4 +1,4 @@
-import type { WithCloneInput } from '../../../src/store/values/tableInternals.js'
+import type { WithCloneInput } from '../../../src/values/tableInternals.js'
 
 /** Replaces the global `structuredClone` during one synchronous run. The engine offers no other hook for a proxy. */
 export const withCloneInput: WithCloneInput = (prepare, run) => {

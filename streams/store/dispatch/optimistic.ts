@@ -1,7 +1,7 @@
 import type { PendingCommand } from './outbox.js'
 import { newestRules, type RootReducer } from '../../../src/store/reduce/rootReducer.js'
-import type { State } from '../../../src/store/values/state.js'
-import { clonePlain } from '../../../src/store/values/json.js'
+import type { State } from '../../../src/values/state.js'
+import { clonePlain } from '../../../src/values/json.js'
 
 /** The committed state, and the context in which commands are reduced on it. */
 interface Base {

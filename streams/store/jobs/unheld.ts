@@ -11,7 +11,7 @@ import {
   take,
 } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { isWritable } from '../../../src/store/format/formats.js'
+import { isWritable } from '../../../src/values/formats.js'
 import { isUnheld } from '../../../src/store/log/jobs.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { present } from '../../base/rx/present.js'

@@ -1,7 +1,7 @@
 import { EMPTY, map, type Observable, type SchedulerLike, switchMap, takeWhile, timer } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { isAlarmed, isSameReplica, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
-import { isWritable } from '../../../src/store/format/formats.js'
+import { isWritable } from '../../../src/values/formats.js'
 import { pendingSkew } from '../../../src/store/log/former/codeSkew.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { isUnverified } from '../../../src/store/versions/formerCode.js'

@@ -32,7 +32,7 @@ import { applyEntriesSliced } from '../../../src/store/log/apply.js'
 import { pendingSkew } from '../../../src/store/log/former/codeSkew.js'
 import { lastOverdueMs, sweepIntervalOf, type Sweeps } from '../../../src/store/log/sweeps.js'
 import { budgetOf } from '../../../src/store/changes/footprint.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { supports } from '../../../src/values/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 
 export type ReadIndex = () => Observable<ReadEnding<LogIndex>>

@@ -3,7 +3,7 @@ import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { encodeEntry, hashEntry } from '../../../src/store/log/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
 import { type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
-import { hashOfDigest } from '../../../src/store/values/digest.js'
+import { hashOfDigest } from '../../../src/values/digest.js'
 import { encodeUtf8 } from '../../../src/platform.js'
 import { crc32 } from '../../../src/crc32.js'
 

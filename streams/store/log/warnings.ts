@@ -1,5 +1,5 @@
 import { EMPTY, filter, map, merge, type Observable, type SchedulerLike, skipWhile, switchMap, take, throttleTime, timer } from 'rxjs'
-import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
+import { inMiB, stateIsFull } from '../../../src/values/size.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/contract/raftServer.js'

@@ -34,7 +34,7 @@ import type { OfflineStorage, PageJournal, RestoredCommand } from './offline/typ
 import { type ConnectOptions, tunedConnect } from './options.js'
 import type { Querying } from './queries/types.js'
 import type { Queries } from '../../../src/store/query/query.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import { ConnectionLost } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'

@@ -5,8 +5,8 @@ import { loadingResult, type QueryResult } from '../../../src/store/query/result
 import { authorizeQuery, type Evaluation, type ParsedQuery, parseQuery, runShared, unwrapValue } from '../../../src/store/query/evaluate.js'
 import { ComputationCache, tickMs } from '../../../src/store/query/computationCache.js'
 import type { AnyQuery } from '../../../src/store/query/query.js'
-import { isRecord, type State } from '../../../src/store/values/state.js'
-import { isSelection } from '../../../src/store/values/tableInternals.js'
+import { isRecord, type State } from '../../../src/values/state.js'
+import { isSelection } from '../../../src/values/tableInternals.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import { checkedNowOf } from '../lead/clockCheck.js'
@@ -17,8 +17,8 @@ import { statesUntilStopped, withoutRepeats } from './stateReader.js'
 import { shallow } from './shallow.js'
 import { type QueryWatch, unwatchedQuery } from '../codeMonitor.js'
 import { messageOf } from '../../../src/thrown.js'
-import { mutableCopy } from '../../../src/store/values/mutableCopy.js'
-import { forReaders } from '../../../src/store/values/forReaders.js'
+import { mutableCopy } from '../../../src/values/mutableCopy.js'
+import { forReaders } from '../../../src/values/forReaders.js'
 
 /** Implements `query$` and `query` of a server, on its own replica. */
 export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {

@@ -3,7 +3,7 @@ import { BrandedError } from '../../../src/brandedError.js'
 import { text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { canonicalize, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
-import { findFlaw } from '../../../src/store/values/plain.js'
+import { findFlaw } from '../../../src/values/plain.js'
 import { type Aborted, aborted, type Signal, whenAborted } from '../../base/abort.js'
 import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
 

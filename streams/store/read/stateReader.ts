@@ -20,10 +20,10 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { createPredictor } from '../dispatch/optimistic.js'
 import type { Outbox } from '../dispatch/outbox.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import { shallow } from './shallow.js'
-import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
-import { forReaders } from '../../../src/store/values/forReaders.js'
+import { createStateCompleter } from '../../../src/values/initialPaths.js'
+import { forReaders } from '../../../src/values/forReaders.js'
 
 /**
  * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.

@@ -2,14 +2,14 @@ import { BehaviorSubject, filter, map, mergeMap, type Observable, scan, skip } f
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import { BoundedBacklog } from './backlog.js'
 import { createStateReader, type StateReader, type StateReaderOptions, untilStopped } from './stateReader.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
 import { addFootprint } from '../../../src/store/changes/footprint.js'
 import { freeze, type Patch } from 'immer'
 import { positionText } from '../../raft/server/changes/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
-import { forReaders } from '../../../src/store/values/forReaders.js'
+import { forReaders } from '../../../src/values/forReaders.js'
 
 /**
  * The change that a command made to the state.

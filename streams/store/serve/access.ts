@@ -18,7 +18,7 @@ import {
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { checkUser } from '../../../src/store/format/users.js'
-import { ignoreRejection } from '../../../src/store/values/ignoreRejection.js'
+import { ignoreRejection } from '../../../src/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
 import { messageOf, unlessThrown } from '../../../src/thrown.js'
 import { millisecondsOf } from '../../../src/options/time.js'

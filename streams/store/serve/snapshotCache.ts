@@ -1,7 +1,7 @@
 import { shared, type TimeSliced } from '../../../src/service/timeSlices.js'
 import type { LogPosition } from '../../../src/store/page/messages.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { toJsonChunks } from '../../../src/store/values/json.js'
+import { toJsonChunks } from '../../../src/values/json.js'
 import type { Ring } from './ring.js'
 
 /** A state as text, and where it stands. */

@@ -1,4 +1,4 @@
-import type { TableOf } from '../../../src/store/values/tableTypes.js'
+import type { TableOf } from '../../../src/values/tableTypes.js'
 import type { Time } from '../../../src/options/time.js'
 
 /** A user, as `authenticate` names one. Add what your `view` and `mayDispatch` need, such as roles. */

@@ -11,7 +11,7 @@ import {
   switchMap,
 } from 'rxjs'
 import { membersOf } from '../../../src/raft/state/configuration.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { supports } from '../../../src/values/formats.js'
 import { isUnverified, nameOf, ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'

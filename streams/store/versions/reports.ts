@@ -18,8 +18,8 @@ import { describeStage, type Stage } from '../../../src/store/versions/rollout.j
 import { afterReplay } from '../log/warnings.js'
 import { noLongerNeeded } from './formerCode.js'
 import type { VersionContext } from './context.js'
-import { supports } from '../../../src/store/format/formats.js'
-import { hasPath, newPathsOf, parsePath } from '../../../src/store/values/initialPaths.js'
+import { supports } from '../../../src/values/formats.js'
+import { hasPath, newPathsOf, parsePath } from '../../../src/values/initialPaths.js'
 import { storeMilestones } from '../log/milestones.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */

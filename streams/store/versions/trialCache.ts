@@ -2,8 +2,8 @@ import { shared, type TimeSliced } from '../../../src/service/timeSlices.js'
 import type { VersionSpec } from '../../../src/store/format/versioned.js'
 import { type AppCode, buildOwnIndexes, migrateState } from '../../../src/store/versions/migration.js'
 import { runTrial, type Trial, type TrialResult } from '../../../src/store/versions/trial.js'
-import type { State } from '../../../src/store/values/state.js'
-import { stateToJson } from '../../../src/store/values/json.js'
+import type { State } from '../../../src/values/state.js'
+import { stateToJson } from '../../../src/values/json.js'
 
 /** The last trial of a migration runs on the very state that `Raise` will find. So `Raise` reuses its result. */
 export interface TrialCache {

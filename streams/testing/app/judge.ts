@@ -1,7 +1,7 @@
 import { fn, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { parseTime } from '../../../src/options/time.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import { warn } from '../../base/warn.js'
 import type { AnyApp } from './application.js'
 import { differenceText } from './checks/difference.js'

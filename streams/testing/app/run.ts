@@ -1,5 +1,5 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import type { AnyApp } from './application.js'
 import { checkApp } from './checkOptions.js'
 import { checkArchive } from './checks/archive.js'

@@ -1,5 +1,5 @@
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { stateToJson } from '../../../src/store/values/json.js'
+import { stateToJson } from '../../../src/values/json.js'
 import type { DispatchEnding } from '../../store/dispatch/dispatch.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'

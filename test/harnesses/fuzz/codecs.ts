@@ -28,7 +28,7 @@ import { keepAlive, writtenIn } from '../../../streams/raft/network/tcp/keepAliv
 import { admit } from '../../../streams/raft/network/inbound.js'
 import { PageMessage, ServerMessage } from '../../../src/store/page/messages.js'
 import { parseMessage as pageMessageIn } from '../../../streams/store/page/framing.js'
-import { toJson } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/values/json.js'
 import {
   encodeSegmentHeader,
   decodeSegmentHeader,

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { inDirectory } from '../../../bench/processes.js'
 import { newestVersion, oldestPeerVersion } from '../../../src/raft/state/version.js'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { seeded } from '../../../streams/testing.js'
 import { freePortBase, killAll } from '../../e2e/processes.js'
 import { Clients } from '../cluster/clients.js'

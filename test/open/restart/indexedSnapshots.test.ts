@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { EMPTY, of, VirtualTimeScheduler } from 'rxjs'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { emptyReplica, type MachineConfig } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { indexedSnapshots } from '../../../streams/open/restart/indexedSnapshots.js'

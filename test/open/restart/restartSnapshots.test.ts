@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { crc32 } from 'node:zlib'
 import { firstValueFrom } from 'rxjs'
-import { digestOf } from '../../../src/store/values/digest.js'
+import { digestOf } from '../../../src/values/digest.js'
 import { memorySink } from '../../../streams/open/archive/memorySink.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { seeded } from '../../../streams/testing/random.js'

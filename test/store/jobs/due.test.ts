@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { map, NEVER, type Observable, throwError, timer } from 'rxjs'
-import { headOfValue, numberOfHead } from '../../../src/store/rows/order.js'
+import { headOfValue, numberOfHead } from '../../../src/values/rows/order.js'
 import { prometheusText } from '../../../streams/raft/server/metrics/prometheusText.js'
 import type { DueEvent, DueRun } from '../../../streams/store.js'
 import { dueFamilies } from '../../../streams/store/jobs/due/metrics.js'

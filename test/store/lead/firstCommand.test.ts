@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
 import { type LeaderContext, reduceBatches } from '../../../src/store/lead/reduce.js'
 import { type BatchRequest, encodeRequest } from '../../../src/store/log/entry.js'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
-import { isKnown } from '../../../src/store/values/measure.js'
+import { isKnown } from '../../../src/values/measure.js'
 import { storeCluster, todos } from '../cluster.js'
 
 /* A reducer needs its slice measured. A new leader that did all of that in one turn would lose its term. */

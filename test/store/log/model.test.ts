@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import * as t from 'io-ts'
-import { fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { fromJson, stateToJson } from '../../../src/values/json.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { applyPatches, decline, slice, table, tableFrom } from '../../../streams/store.js'
 import { record } from '../../kv/server/cluster.js'

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { reduceOffline } from '../../../src/store/lead/offline.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'

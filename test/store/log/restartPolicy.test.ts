@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { isRestartSnapshotDue } from '../../../src/store/log/restartPolicy.js'
 import { noSweeps } from '../../../src/store/log/sweeps.js'
 

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { createMessageReader } from '../../../streams/store/page/framing.js'
 import { WrongState } from '../../../streams/store/page/socket.js'
 import { outvotedText } from '../../../src/store/page/messages.js'
-import { fromJson, toJson } from '../../../src/store/values/json.js'
+import { fromJson, toJson } from '../../../src/values/json.js'
 
 const alive = { _tag: 'Alive' }
 const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, hasSession: true, parts: 2 }

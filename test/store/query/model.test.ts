@@ -8,9 +8,9 @@ import { ComputationCache } from '../../../src/store/query/computationCache.js'
 import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
 import { TrackedRun } from '../../../src/store/query/tracking.js'
 import { selectForPage } from '../../../src/store/query/pageResult.js'
-import { type AnyTable, internals } from '../../../src/store/values/tableInternals.js'
-import { tablesIn } from '../../../src/store/values/state.js'
-import { fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { type AnyTable, internals } from '../../../src/values/tableInternals.js'
+import { tablesIn } from '../../../src/values/state.js'
+import { fromJson, stateToJson } from '../../../src/values/json.js'
 import { type PageOptions, query, type Selection, table } from '../../../streams/store.js'
 
 interface Row {

@@ -1,6 +1,6 @@
 import { expect, it, jest } from '@jest/globals'
 import { z } from 'zod'
-import { type AnyTable, internals, type TableInternals } from '../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals, type TableInternals } from '../../../src/values/tableInternals.js'
 import { recorded, site } from './site.js'
 import { issue, queries as common, query, work } from './work.js'
 

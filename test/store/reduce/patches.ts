@@ -1,6 +1,6 @@
 import { computeEdit } from '../../../src/store/changes/edits.js'
 import { type RootReducer, sliceOf } from '../../../src/store/reduce/rootReducer.js'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 
 /** One run of a reducer, with the patches that readers get for it. */

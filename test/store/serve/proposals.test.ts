@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { hashOfBatch } from '../../../src/store/log/entry.js'
-import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { slice } from '../../../streams/store.js'

@@ -1,7 +1,7 @@
 import { type Observable, Subject } from 'rxjs'
 import { type ClientOptions, WebSocket } from 'ws'
 import type { PageSocket } from '../../../streams/store/page/options.js'
-import { toJson } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/values/json.js'
 
 interface RecordedSockets {
   readonly webSocket: new (url: string) => PageSocket

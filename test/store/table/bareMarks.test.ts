@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { jsonPieces, toJson, withoutBareMarks } from '../../../src/store/values/json.js'
+import { jsonPieces, toJson, withoutBareMarks } from '../../../src/values/json.js'
 
 const bare = (parts: object): object => Object.assign(Object.create(null) as object, parts)
 

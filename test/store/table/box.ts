@@ -6,7 +6,7 @@ import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice, table } from '../../../streams/store.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
 import { restoreReplica, snapshotOf } from '../../../streams/store/log/snapshots.js'
-import { stateToJson } from '../../../src/store/values/json.js'
+import { stateToJson } from '../../../src/values/json.js'
 import { record } from '../../kv/server/cluster.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 

@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { buildIndexes, type Contents, withIndexes } from '../../../src/store/rows/contents.js'
-import { linesIn } from '../../../src/store/rows/lines.js'
+import { buildIndexes, type Contents, withIndexes } from '../../../src/values/rows/contents.js'
+import { linesIn } from '../../../src/values/rows/lines.js'
 import { filterRows, mapRows, slice, type Table, tableFrom } from '../../../streams/store.js'
-import { type AnyTable, internals } from '../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals } from '../../../src/values/tableInternals.js'
 import { pureStore } from '../../../streams/testing.js'
 
 interface Row {

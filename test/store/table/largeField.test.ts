@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { produce } from 'immer'
 import { RootReducer, newestRules } from '../../../src/store/reduce/rootReducer.js'
-import { toJson } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/values/json.js'
 import { answer, slice, type SliceDraft, table } from '../../../streams/store.js'
 import { seeded } from '../../../streams/testing/random.js'
 

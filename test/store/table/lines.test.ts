@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { difference } from '../../../src/store/rows/difference.js'
-import { buildTree, type Lines, linesIn, noLines, rankOf } from '../../../src/store/rows/lines.js'
-import { headOfKey, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
-import { sortLines } from '../../../src/store/rows/sorting.js'
+import { difference } from '../../../src/values/rows/difference.js'
+import { buildTree, type Lines, linesIn, noLines, rankOf } from '../../../src/values/rows/lines.js'
+import { headOfKey, headOfValue, keyOfHead } from '../../../src/values/rows/order.js'
+import { sortLines } from '../../../src/values/rows/sorting.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { lineAt, withLine } from '../../../src/store/rows/deferred.js'
+import { lineAt, withLine } from '../../../src/values/rows/deferred.js'
 
 /** Every code unit, and often those that a head must escape. */
 const unit = fc.oneof(fc.constantFrom(0, 9, 10, 0x1f, 0x20, 0x61, 0xd7fe, 0xd7ff, 0xd800, 0xdfff, 0xe000, 0xffff), fc.nat(0xffff))

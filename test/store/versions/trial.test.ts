@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { produce } from 'immer'
-import type { State } from '../../../src/store/values/state.js'
+import type { State } from '../../../src/values/state.js'
 import { filterRows, mapRows, type Migration, slice, type Table, table, tableFrom } from '../../../streams/store.js'
 import { pureStore } from '../../../streams/testing.js'
 import { mended, running, withMigration } from './deployment.js'

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { reducer } from '../../../src/store/reduce/reducer.js'
-import { answer, decline } from '../../../src/store/reduce/reply.js'
+import { answer, decline } from '../../../src/values/reply.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
 import { counter, todos } from '../../store/cluster.js'

@@ -1,8 +1,8 @@
 import { sliceOf } from '../../reduce/rootReducer.js'
 import type { LoggedCommand } from '../../format/command.js'
-import { supports } from '../../format/formats.js'
-import type { State } from '../../values/state.js'
-import { hasPath, parsePath, type Paths, pathsOf, withInitialAt } from '../../values/initialPaths.js'
+import { supports } from '../../../values/formats.js'
+import type { State } from '../../../values/state.js'
+import { hasPath, parsePath, type Paths, pathsOf, withInitialAt } from '../../../values/initialPaths.js'
 
 /*
  * Detects that a log of format 3 or older is replayed with newer reducers than those that wrote it. Such a log has no

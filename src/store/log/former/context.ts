@@ -1,4 +1,4 @@
-import { type FormatRules, supports } from '../../format/formats.js'
+import { type FormatRules, supports } from '../../../values/formats.js'
 import type { AdaptContext } from '../../reduce/context.js'
 import type { ReducerContext } from '../../reduce/reducer.js'
 

@@ -1,5 +1,5 @@
-import { above, rankOf } from '../../../../src/store/rows/lines.js'
-import { headOfValue } from '../../../../src/store/rows/order.js'
+import { above, rankOf } from '../../../../src/values/rows/lines.js'
+import { headOfValue } from '../../../../src/values/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { counter, gauge, type MetricFamily } from '../../../raft/server/metrics/metricFamilies.js'
 import type { StoreInternals } from '../../internals.js'

@@ -1,8 +1,8 @@
-import { headOfEntry } from '../../../../src/store/rows/contents.js'
-import { type Lines, linesIn, rankOf } from '../../../../src/store/rows/lines.js'
-import { headOfValue, keyOfHead } from '../../../../src/store/rows/order.js'
+import { headOfEntry } from '../../../../src/values/rows/contents.js'
+import { type Lines, linesIn, rankOf } from '../../../../src/values/rows/lines.js'
+import { headOfValue, keyOfHead } from '../../../../src/values/rows/order.js'
 import type { TableChanges } from '../../../../src/store/table/changes.js'
-import { isRecord, partAt } from '../../../../src/store/values/state.js'
+import { isRecord, partAt } from '../../../../src/values/state.js'
 import { timeOf } from './queue.js'
 
 /* Detects due times in a wrong unit or of a wrong type. */

@@ -2,10 +2,10 @@ import { fn, optional, span, text, whole } from '../../../../src/options/checks.
 import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { Command } from '../../define/slice.js'
-import { internals } from '../../../../src/store/values/tableInternals.js'
-import type { TableOf } from '../../../../src/store/values/tableTypes.js'
+import { internals } from '../../../../src/values/tableInternals.js'
+import type { TableOf } from '../../../../src/values/tableTypes.js'
 import type { Holder, JobOptions, Work } from '../singleton.js'
 
 /** The options of `due`: the table and the index with the timestamps, and the work for each row that is due. */

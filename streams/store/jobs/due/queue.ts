@@ -1,8 +1,8 @@
-import { headOfEntry } from '../../../../src/store/rows/contents.js'
-import { difference } from '../../../../src/store/rows/difference.js'
-import { type Lines, linesIn, noLines } from '../../../../src/store/rows/lines.js'
-import { headOfLine, headOfValue, numberOfHead } from '../../../../src/store/rows/order.js'
-import { lineAt, withLine } from '../../../../src/store/rows/deferred.js'
+import { headOfEntry } from '../../../../src/values/rows/contents.js'
+import { difference } from '../../../../src/values/rows/difference.js'
+import { type Lines, linesIn, noLines } from '../../../../src/values/rows/lines.js'
+import { headOfLine, headOfValue, numberOfHead } from '../../../../src/values/rows/order.js'
+import { lineAt, withLine } from '../../../../src/values/rows/deferred.js'
 
 /** The present by two clocks. The times of rows follow the wall clock, which may jump, and pauses do not. */
 export interface Now {

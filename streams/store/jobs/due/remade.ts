@@ -1,7 +1,7 @@
 import type { Patch } from 'immer'
 import type { ReplicaChange } from '../../../../src/store/log/replica.js'
-import { headOfEntry } from '../../../../src/store/rows/contents.js'
-import { keyOfHead } from '../../../../src/store/rows/order.js'
+import { headOfEntry } from '../../../../src/values/rows/contents.js'
+import { keyOfHead } from '../../../../src/values/rows/order.js'
 import type { TunedDue } from './options.js'
 import { timeOf } from './queue.js'
 

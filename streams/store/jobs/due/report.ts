@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import type { Lines } from '../../../../src/store/rows/lines.js'
+import type { Lines } from '../../../../src/values/rows/lines.js'
 import { failureText } from '../runs.js'
 import type { DueEvent } from './options.js'
 

@@ -1,5 +1,5 @@
 import type { BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
-import { toJson } from '../../../../src/store/values/json.js'
+import { toJson } from '../../../../src/values/json.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'

@@ -8,7 +8,7 @@ import { type RootReducer, validatePageCommand } from '../../../../src/store/red
 import { parseMessage } from '../framing.js'
 import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
-import { toJson } from '../../../../src/store/values/json.js'
+import { toJson } from '../../../../src/values/json.js'
 
 const Command = shape.intersection([shape.type({ type: shape.string }), shape.partial({ payload: shape.unknown, version: shape.number })])
 

@@ -16,7 +16,7 @@ import {
 } from '../../../../src/store/page/infiniteList.js'
 import type { Queries, QueryArgs, QueryValue } from '../../../../src/store/query/query.js'
 import { loadingResult, type QueryRefused, type QueryResult } from '../../../../src/store/query/results.js'
-import type { Selection } from '../../../../src/store/values/tableTypes.js'
+import type { Selection } from '../../../../src/values/tableTypes.js'
 import { inOrder } from '../../../base/rx/inOrder.js'
 import { IterableObservable } from '../../../base/rx/iterable.js'
 import { validQueryKey } from '../../read/queryError.js'

@@ -40,7 +40,7 @@ import {
 } from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
 import { shareParts } from '../../../../src/store/query/sharing.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import { transitions } from '../../../base/rx/transitions.js'
 import type { Outbox, PendingCommand } from '../../dispatch/outbox.js'
 import { firstLiveValue, validQueryKey } from '../../read/queryError.js'

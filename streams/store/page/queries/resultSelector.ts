@@ -2,9 +2,9 @@ import type { Patch } from 'immer'
 import { hasSameItems } from '../../../../src/hasSameItems.js'
 import { createSourceSelector, SelectedRows, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
 import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
-import { applyPatches } from '../../../../src/store/values/applyPatches.js'
+import { applyPatches } from '../../../../src/values/applyPatches.js'
 import { shallow } from '../../read/shallow.js'
-import { forReaders } from '../../../../src/store/values/forReaders.js'
+import { forReaders } from '../../../../src/values/forReaders.js'
 
 /** `Behind`: a server follows the query, but its result may lack a pending command of the page. */
 export type Freshness = 'Live' | 'Behind' | 'Stored'

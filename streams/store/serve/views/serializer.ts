@@ -1,10 +1,10 @@
 import { shared, type TimeSliced } from '../../../../src/service/timeSlices.js'
 import { isQueryKey } from '../../../../src/store/query/results.js'
-import { partAt, type State, tablesOfSlice, withPartAt } from '../../../../src/store/values/state.js'
+import { partAt, type State, tablesOfSlice, withPartAt } from '../../../../src/values/state.js'
 import { sharedChangesBetween } from '../../../../src/store/table/changes.js'
-import { internals, isTable } from '../../../../src/store/values/tableInternals.js'
-import { diff } from '../../../../src/store/values/diff.js'
-import { escapeKey, joinIntoChunks, toJsonChunks } from '../../../../src/store/values/json.js'
+import { internals, isTable } from '../../../../src/values/tableInternals.js'
+import { diff } from '../../../../src/values/diff.js'
+import { escapeKey, joinIntoChunks, toJsonChunks } from '../../../../src/values/json.js'
 import { sliceText, type SliceText } from '../feed.js'
 
 interface CacheEntry {

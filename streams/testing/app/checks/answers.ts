@@ -5,9 +5,9 @@ import type { AnyQuery, RunContext } from '../../../../src/store/query/query.js'
 import { contextOf } from '../../../../src/store/query/evaluate.js'
 import { TrackedRun } from '../../../../src/store/query/tracking.js'
 import { type CursorCipher, selectForPage } from '../../../../src/store/query/pageResult.js'
-import { isRecord, type State } from '../../../../src/store/values/state.js'
-import { isSelection } from '../../../../src/store/values/tableInternals.js'
-import { applyPatches } from '../../../../src/store/values/applyPatches.js'
+import { isRecord, type State } from '../../../../src/values/state.js'
+import { isSelection } from '../../../../src/values/tableInternals.js'
+import { applyPatches } from '../../../../src/values/applyPatches.js'
 import { canonical, type Change } from './history.js'
 
 /** The right answer to a query in one state of the log. `text` is that of `comparable`. */

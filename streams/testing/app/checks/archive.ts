@@ -1,7 +1,7 @@
 import { ArchiveError } from '../../../../src/store/archive/archiveError.js'
 import { isBase, isSegment, parseListing, parseName } from '../../../../src/store/archive/names.js'
 import { maxClockSkewMs } from '../../../../src/store/lead/clockVerdict.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import { memorySink } from '../../../open/archive/memorySink.js'
 import { type Archive, listHistories, openArchive } from '../../../open/archive/openArchive.js'
 import { tunedArchive } from '../../../open/archive/options.js'

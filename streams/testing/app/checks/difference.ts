@@ -1,8 +1,8 @@
 import type { Patch } from 'immer'
-import { isRecord, partAt, type State, tablesIn } from '../../../../src/store/values/state.js'
-import { isTable } from '../../../../src/store/values/tableInternals.js'
-import { applyPatches } from '../../../../src/store/values/applyPatches.js'
-import { stateToJson } from '../../../../src/store/values/json.js'
+import { isRecord, partAt, type State, tablesIn } from '../../../../src/values/state.js'
+import { isTable } from '../../../../src/values/tableInternals.js'
+import { applyPatches } from '../../../../src/values/applyPatches.js'
+import { stateToJson } from '../../../../src/values/json.js'
 import { cut, stateText } from '../story.js'
 
 /* The parts of a state that a failure shows. */

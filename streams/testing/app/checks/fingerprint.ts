@@ -1,6 +1,6 @@
-import { digestOf } from '../../../../src/store/values/digest.js'
-import { isRecord, type State } from '../../../../src/store/values/state.js'
-import { stateToJson } from '../../../../src/store/values/json.js'
+import { digestOf } from '../../../../src/values/digest.js'
+import { isRecord, type State } from '../../../../src/values/state.js'
+import { stateToJson } from '../../../../src/values/json.js'
 
 const fingerprints = new WeakMap<State, string>()
 

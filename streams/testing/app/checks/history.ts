@@ -1,6 +1,6 @@
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import { wholeStateChange } from '../../../../src/store/log/replica.js'
-import { toJson } from '../../../../src/store/values/json.js'
+import { toJson } from '../../../../src/values/json.js'
 import type { StoreChange } from '../../../store/read/storeReader.js'
 import { statePosition } from '../../../raft/server/changes/position.js'
 import { allChecks } from '../../checkers/all.js'

@@ -1,5 +1,5 @@
-import { partAt, tablesIn } from '../../../../src/store/values/state.js'
-import { internals, isTable } from '../../../../src/store/values/tableInternals.js'
+import { partAt, tablesIn } from '../../../../src/values/state.js'
+import { internals, isTable } from '../../../../src/values/tableInternals.js'
 import type { PendingCommand } from '../../../store/dispatch/outbox.js'
 import { commandText, type Story } from '../story.js'
 import type { Sight } from './results.js'

@@ -1,5 +1,5 @@
 import { catchError, defer, merge, NEVER, repeat, take, tap, timer } from 'rxjs'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { Store } from '../../../store/createStore.js'
 import { internalsOfStore } from '../../../store/internals.js'
 import type { TimedChange } from '../../../store/read/changes.js'

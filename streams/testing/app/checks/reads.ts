@@ -1,4 +1,4 @@
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { Store } from '../../../store/createStore.js'
 import { internalsOfStore } from '../../../store/internals.js'
 import type { Process } from '../runtime/process.js'

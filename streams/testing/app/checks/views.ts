@@ -1,5 +1,5 @@
 import type { User } from '../../../store/serve/user.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { AnyApp } from '../application.js'
 import type { Story } from '../story.js'
 import type { UserCode } from '../users/code.js'

@@ -9,7 +9,7 @@ import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.j
 import type { StopReason } from '../../../raft/server/life/stopReason.js'
 import type { Store } from '../../../store/createStore.js'
 import { internalsOfStore } from '../../../store/internals.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { TargetMachine } from '../../simulate/faults/fault.js'
 import type { Gate } from '../../simulate/gate.js'
 import type { DiskFaults } from '../../simulate/machineDisk.js'

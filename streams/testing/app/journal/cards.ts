@@ -1,6 +1,6 @@
 import { mapRows } from '../../../../src/store/table/derived.js'
 import { table } from '../../../../src/store/table/table.js'
-import type { SliceDraft, Table } from '../../../../src/store/values/tableTypes.js'
+import type { SliceDraft, Table } from '../../../../src/values/tableTypes.js'
 
 /* The table in the store of a simulation. Few keys and values make commands meet each other's rows. */
 

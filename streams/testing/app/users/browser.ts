@@ -1,7 +1,7 @@
 import { type Observable, of, startWith, Subject, switchMap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { type QueryResult, refuseQuery } from '../../../../src/store/query/results.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import type { User } from '../../../store/serve/user.js'

@@ -1,6 +1,6 @@
 import { Observable, Subscription } from 'rxjs'
 import type { QueryResult } from '../../../../src/store/query/results.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
 import { connectStore } from '../../../store/page/connectStore.js'

@@ -1,7 +1,7 @@
 import { type BehaviorSubject, finalize, defer, type Observable, tap } from 'rxjs'
 import { type QueryResult, slicesIn } from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import { IterableObservable } from '../../../base/rx/iterable.js'
 import type { PendingCommand } from '../../../store/dispatch/outbox.js'
 import type { ConnectedStore } from '../../../store/page/connectStore.js'

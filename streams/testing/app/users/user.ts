@@ -1,7 +1,7 @@
 import { firstValueFrom, Observable, tap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { QueryResult } from '../../../../src/store/query/results.js'
-import type { State } from '../../../../src/store/values/state.js'
+import type { State } from '../../../../src/values/state.js'
 import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
-import { fromJson, stateToJson } from '../../../src/store/values/json.js'
-import { applyDelta, type Delta, deltaOf } from '../../../src/store/values/delta.js'
-import { slice, table } from '../../../streams/store.js'
-import { seeded } from '../../../streams/testing/random.js'
-import { pureStore } from '../../../streams/testing/store/pureStore.js'
+import { decodeUtf8, encodeUtf8 } from '../../src/platform.js'
+import { fromJson, stateToJson } from '../../src/values/json.js'
+import { applyDelta, type Delta, deltaOf } from '../../src/values/delta.js'
+import { slice, table } from '../../streams/store.js'
+import { seeded } from '../../streams/testing/random.js'
+import { pureStore } from '../../streams/testing/store/pureStore.js'
 
 /** The length of the delta in the log. */
 const loggedLength = (before: unknown, after: unknown, logFormat = 5) => {

@@ -1,6 +1,6 @@
 import { isTable } from './tableInternals.js'
 import { isRecord, partAt, type PlacedTable, type State, withField, withPartAt } from './state.js'
-import { supports } from '../format/formats.js'
+import { supports } from './formats.js'
 
 /*
  * The slices of `initial` and their fields, as far as the log knows them: `box` and `box/bookings`. A leader adds those

@@ -1,7 +1,7 @@
-import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
+import { atOnce, type TimeSliced } from '../service/timeSlices.js'
 import { noteBytes } from './bytes.js'
 import { isBytes } from './plain.js'
-import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from '../format/size.js'
+import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './size.js'
 import { internals, isTable } from './tableInternals.js'
 
 /*

@@ -1,4 +1,4 @@
-import { classOf } from '../../options/kind.js'
+import { classOf } from '../options/kind.js'
 
 /**
  * Wraps the result of an application's function that must be synchronous. The caller refuses a promise, so nothing

@@ -1,8 +1,8 @@
 import { copyOfBytes, noteBytes } from './bytes.js'
 import { isBytes } from './plain.js'
-import { formerKey, renameKeys, withPlainKeys } from '../../escapedKeys.js'
+import { formerKey, renameKeys, withPlainKeys } from '../escapedKeys.js'
 import { internals, isTable } from './tableInternals.js'
-import { isBuffer } from '../../platform.js'
+import { isBuffer } from '../platform.js'
 
 /*
  * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64, and a table is the record of its rows. A key of

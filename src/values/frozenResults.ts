@@ -1,7 +1,7 @@
 import { current, isDraft, isDraftable, original } from 'immer'
-import { unfrozenCopy } from '../../records.js'
-import { unlessThrown } from '../../thrown.js'
-import { wholeDraft } from '../values/current.js'
+import { unfrozenCopy } from '../records.js'
+import { unlessThrown } from '../thrown.js'
+import { wholeDraft } from './current.js'
 
 /*
  * A pure reducer may freeze its result, as in `Object.freeze({ ...state, count })`. That result has drafts in it.

@@ -1,4 +1,4 @@
-import { temporalAdvice } from '../../options/temporal.js'
+import { temporalAdvice } from '../options/temporal.js'
 
 /* Which values can be replicated: JSON values and bytes. */
 

@@ -1,4 +1,4 @@
-import { isBuffer, newBuffer } from '../../platform.js'
+import { isBuffer, newBuffer } from '../platform.js'
 
 /** The same bytes in memory of their own. A `Buffer` stays one, and any other kind becomes a `Uint8Array`. */
 export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint8Array => {

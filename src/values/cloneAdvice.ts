@@ -1,4 +1,4 @@
-import { isInstance, messageOf, unlessThrown } from '../../thrown.js'
+import { isInstance, messageOf, unlessThrown } from '../thrown.js'
 
 /**
  * Adds advice to an error of `structuredClone`, and returns any other error as it is. For a proxy, the engine says only

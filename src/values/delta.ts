@@ -5,7 +5,7 @@ import { gapsBetween } from './gaps.js'
 import { isBytes } from './plain.js'
 import type { Leaf } from './matches.js'
 import { applySplice, type Splice, spliceOf } from './splice.js'
-import type { FormatRules } from '../format/formats.js'
+import type { FormatRules } from './formats.js'
 
 /** The way from one value to another, as the log holds it. It grows with the change, and not with the values. */
 export interface Delta {

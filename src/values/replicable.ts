@@ -12,13 +12,13 @@ import {
   whatIsUnfitKey,
 } from './plain.js'
 import { currentOf } from './current.js'
-import { containerBytes } from '../format/size.js'
+import { containerBytes } from './size.js'
 import { addKnown, bytesOfKey, isKnown, measureIfNew, measureOf } from './measure.js'
 import { isTable } from './tableInternals.js'
 import { isRecord } from './state.js'
 import { copyOfBytes } from './bytes.js'
 import { originalOf } from './forReaders.js'
-import { supports } from '../format/formats.js'
+import { supports } from './formats.js'
 
 /*
  * The result of a reducer must be the same everywhere: on a server that has reduced it, on one that was restored from a

@@ -1,4 +1,4 @@
-import { bytesOfText, widthOf } from '../format/size.js'
+import { bytesOfText, widthOf } from '../size.js'
 import { headOfLine, headOfNull, headOfValue, type IndexValue, isIndexValue } from './order.js'
 
 /* The entries that an index has for one row. The row is its parsed JSON. */

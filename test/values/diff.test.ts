@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { applyPatches as applyWithImmer, enablePatches, freeze, type Patch } from 'immer'
-import { diff } from '../../../src/store/values/diff.js'
-import { applyPatches } from '../../../src/store/values/applyPatches.js'
-import { fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { diff } from '../../src/values/diff.js'
+import { applyPatches } from '../../src/values/applyPatches.js'
+import { fromJson, stateToJson } from '../../src/values/json.js'
 
 enablePatches()
 

@@ -1,6 +1,6 @@
 import { hasSameItems } from '../../hasSameItems.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { bytesOfText, widthOf } from '../format/size.js'
+import { bytesOfText, widthOf } from '../size.js'
 import { bytesOfEntries, entriesOf, type Fields, isDotted, isLeftOut, valueAt } from './entries.js'
 import { buildTree, createPacer, type Lines, linesIn, noLines } from './lines.js'
 import { headOfLine } from './order.js'

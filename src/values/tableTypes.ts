@@ -1,5 +1,5 @@
 import type { Draft } from 'immer'
-import type { IndexValue } from '../rows/order.js'
+import type { IndexValue } from './rows/order.js'
 
 /** Rows with their keys, in order. They read like a `Map`. */
 export interface Rows<Row> extends Iterable<[key: string, row: Row]> {
