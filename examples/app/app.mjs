@@ -25,10 +25,10 @@ const store = await openStore({
 
 store.singleton('report', () => interval(1_000)).subscribe(() => console.log(`${ID} reports: ${store.getState().counter}`))
 
-const answer = async ({ method }) => {
+const answer = async ({ method, headers }) => {
   const signal = AbortSignal.timeout(5_000) // without a majority, a request would wait for ever
   if (method !== 'POST') return store.read((state) => state.counter, { signal })
-  await store.dispatch(counter.added(1), { signal }).outcome()
+  await store.dispatch(counter.added(1), { idempotencyKey: headers['idempotency-key'], signal }).outcome()
   return store.getState().counter
 }
 
@@ -36,7 +36,7 @@ const server = createServer(async (req, res) => {
   if (store.handle(req, res)) return // /livez and /readyz
   const [status, text] = await answer(req).then(
     (count) => [200, count],
-    (error) => [error.mayRepeat ? 503 : 500, error.message], // 500: the outcome may be unknown, and a repeat could count twice
+    (error) => [error.mayRepeat ? 503 : 500, error.message], // 500: without a key, a repeat could count twice
   )
   res.writeHead(status, server.listening ? {} : { connection: 'close' }).end(`${text}\n`)
 }).listen(3000)

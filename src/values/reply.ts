@@ -37,6 +37,12 @@ export const answer = <V, S = never>(value: V, state?: S): Answer<V, S> => ({ [k
  */
 export const decline = <const E>(reason: E): Decline<E> => ({ [kind]: 'Decline', value: reason })
 
+/**
+ * The longest answer or reason of a store, and the longest result of a call with an idempotency key, as JSON. Every
+ * server keeps it for a retry, so this is part of the log's format.
+ */
+export const maxReplyLength = 1 << 16
+
 export const isReply = (returned: unknown): returned is Answer<unknown, unknown> | Decline<unknown> =>
   typeof returned === 'object' && returned !== null && kind in returned
 

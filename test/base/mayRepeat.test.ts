@@ -11,11 +11,15 @@ const refusal = (_tag: string) => ({ _tag: 'Refused', refusal: { _tag } })
 it.each<[new (reason: never, message: never) => { mayRepeat: boolean }, Reason[], Reason[]]>([
   [ProposalError, ['NotLeader', 'Transferring', 'Stopped', 'Aborted', full], ['Indeterminate', tooLong]],
   [ReducerError, [], ['Threw', 'Declined']],
-  [IdempotencyError, ['TooManyKeys', 'NotInForce'], ['AppliedEarlier', 'DifferentCommand']],
+  [IdempotencyError, ['TooManyKeys', 'NotInForce'], ['DifferentCommand']],
   [ReadError, ['NotLeader', 'Aborted', 'Stopped'], []],
   [TransferError, ['NotLeader', 'TimedOut', 'NoAnswer'], ['Indeterminate', 'LeadsAlready', 'NotVoter']],
   [MembershipError, ['ChangeInFlight', 'Stopped', full], ['Indeterminate', { _tag: 'InvalidChange', why: 'NothingToChange' }]],
-  [DispatchError, ['NotLeader', 'NotInForce', 'Aborted', 'Stopped', full], ['Indeterminate', 'Declined', 'Threw', 'Refused', tooLong]],
+  [
+    DispatchError,
+    ['NotLeader', 'NotInForce', 'Aborted', 'Stopped', 'TooManyKeys', full],
+    ['Indeterminate', 'DifferentCommand', 'Declined', 'Threw', 'Refused', tooLong],
+  ],
   [QueryError, ['Aborted', { _tag: 'Refused', reason: 'TooMany' }], [{ _tag: 'Refused', reason: 'Denied' }]],
   [ActivationError, ['Waiting', 'Aborted'], ['Failed', 'NotDeployed']],
   [ClientError, ['Unavailable', 'Overloaded', 'Aborted', refusal('DiskAlarm')], ['Indeterminate', 'Denied', refusal('KeyTooLong')]],

@@ -101,7 +101,10 @@ it('applies a repeated request once, and refuses a wrong one', async () => {
   expect(await onEach((one) => deposit(one, 'second', 20))).toEqual(replicas.map(() => ({ status: 200, balance: 520 })))
   for (const one of replicas) {
     expect(await deposit(one, 'first', 500)).toEqual({ status: 200, balance: 500 })
-    expect(await deposit(one, 'first', 7)).toEqual({ status: 409, error: 'key in use' })
+    expect(await deposit(one, 'first', 7)).toEqual({
+      status: 409,
+      error: expect.stringContaining('Another command with this idempotency key'),
+    })
     expect([await deposit(one, '', 7), await deposit(one, 'third', 'many')]).toMatchObject([{ status: 400 }, { status: 400 }])
     expect((await fetch(urlOf(one, '/livez'))).status).toBe(200)
   }

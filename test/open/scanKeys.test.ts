@@ -22,7 +22,7 @@ it('a restored backup has the idempotency keys of its snapshot and of its log', 
       log: ({ message }) => void logged.push(message),
     })
   const depositAll = async (server: Awaited<ReturnType<typeof open>>) => {
-    const results: number[] = []
+    const results: unknown[] = []
     for (let i = 1; i <= 12; i++) results.push(await server.propose(1, { idempotencyKey: `größe ${i}` }).result())
     return results
   }

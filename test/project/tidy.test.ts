@@ -32,11 +32,12 @@ room('src/raft', 'src/options')
 room('src/service', 'src/raft')
 room('src/kv', 'src/service')
 room('src/values', 'src/service')
-room('src/store', 'src/values')
-room('src/scan', 'src/values')
+room('src/idempotency', 'src/values')
+room('src/store', 'src/idempotency')
+room('src/scan', 'src/idempotency')
 room('src/shards', 'src/kv')
 room('streams/base', 'src/service')
-room('streams/raft', 'streams/base', 'src/values')
+room('streams/raft', 'streams/base', 'src/idempotency')
 room('streams/lab', 'streams/raft', 'src/shards')
 room('streams/service', 'streams/raft')
 room('streams/kv', 'streams/service', 'src/shards')
@@ -96,7 +97,20 @@ describe('imports go one way', () => {
 
 describe('the rooms of streams/raft', () => {
   /** Each may import those before it. */
-  const order = ['wire', 'storage', 'network', 'host', 'stateMachine', 'loop', 'sinks', 'server', 'scan', 'autopilot', 'tabs']
+  const order = [
+    'wire',
+    'storage',
+    'network',
+    'host',
+    'stateMachine',
+    'loop',
+    'sinks',
+    'server',
+    'idempotency',
+    'scan',
+    'autopilot',
+    'tabs',
+  ]
   const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/raft/${name}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
 

@@ -25,8 +25,9 @@ export interface Place {
   readonly term: number
 }
 
-/** An entry with the key that this server has applied. It has the whole result, which the table may lack. */
+/** An entry with the key that this server has applied. It has the whole outcome, which the table may lack. */
 export interface Witnessed<E> extends Place {
+  /** The key surely stays until this log time. */
   readonly expiresAt: number
   readonly ending: () => E
 }

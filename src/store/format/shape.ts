@@ -35,6 +35,10 @@ export const optional = <A>({ is }: Shape<A>): Shape<A | undefined> => ({
 export const array = <A>({ is }: Shape<A>): Shape<A[]> => ({ is: (value): value is A[] => Array.isArray(value) && value.every(is) })
 export const readonlyArray: <A>(item: Shape<A>) => Shape<ReadonlyArray<A>> = array
 
+export const recordOf = <A>({ is }: Shape<A>): Shape<Readonly<Record<string, A>>> => ({
+  is: (value): value is Record<string, A> => record.is(value) && Object.values(value).every(is),
+})
+
 export const tuple = <S extends Shapes>(items: readonly [...S]): Shape<TypesOf<S>> => ({
   is: (value): value is TypesOf<S> => Array.isArray(value) && items.every((item, at) => item.is(value[at])),
 })

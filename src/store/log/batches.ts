@@ -100,7 +100,7 @@ export const recordCommand = (
   { heap, rootReducer }: MachineConfig,
   draft: ReplicaDraft,
   { index, term, checksum, now }: Pick<ReplicaChange, 'index' | 'term' | 'checksum' | 'now'>,
-  { session, serial: first, commands }: LoggedReduce,
+  { session, serial: first, commands, keys }: LoggedReduce,
   at: number,
   { command, problem, reply, patches, growth, isEdit }: AppliedResult,
 ): void => {
@@ -109,14 +109,29 @@ export const recordCommand = (
   draft.stateBytes += growth
   heap?.checkRoom(rootReducer.tables, draft)
   const footprint = itemBytes + footprintOfValue(command.payload) + footprintOfValue(reply?.value) + patches.footprint
-  const change = { index, part, term, checksum, now, command, session, serial: first + at, patches, problem, footprint }
+  const change = {
+    index,
+    part,
+    term,
+    checksum,
+    now,
+    command,
+    session,
+    serial: first + at,
+    key: keys?.[at]?.key,
+    patches,
+    problem,
+    footprint,
+  }
   // It is copied, because V8 may pretenure a literal (see `TreeNode`). Its patches keep former leaves alive.
   draft.changes.push({ ...change })
 }
 
 /** The answers of all sessions may take an eighth of `maxStateBytes`. This rule is part of the format. */
+export const roomForAnswers = (maxStateBytes: number | null): number => Math.max(4 << 20, (maxStateBytes ?? Infinity) / 8)
+
 const limitsOf = (draft: ReplicaDraft): ClientLimits => {
-  const maxAnswerBytes = Math.max(4 << 20, (draft.maxStateBytes ?? Infinity) / 8)
+  const maxAnswerBytes = roomForAnswers(draft.maxStateBytes)
   const isLower = supports(draft, 'scaledAnswers') && maxAnswerBytes < defaultClientLimits.maxAnswerBytes
   return isLower ? { ...defaultClientLimits, maxAnswerBytes } : defaultClientLimits
 }

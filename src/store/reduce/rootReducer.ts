@@ -22,7 +22,7 @@ import { validated } from '../../options/standardSchema.js'
 import { mutableCopy } from '../../values/mutableCopy.js'
 import { type AdaptContext, runInTransaction, type Transaction } from './context.js'
 import type { AnyReducer } from './reducer.js'
-import { type Answer, type Decline, isDecline, isReply } from '../../values/reply.js'
+import { type Answer, type Decline, isDecline, isReply, maxReplyLength } from '../../values/reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../../values/formats.js'
 import { withOwnBytes } from './ownBytes.js'
@@ -97,9 +97,6 @@ const freezingImmer = new Immer({ autoFreeze: true })
 
 /** The longest problem that is kept for a client. */
 export const maxProblemLength = 1_000
-
-/** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
-export const maxReplyLength = 1 << 16
 
 /** The name of the slice that a command belongs to. */
 export const sliceOf = (type: string): string => type.slice(0, type.indexOf('/'))

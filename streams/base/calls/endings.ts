@@ -8,7 +8,7 @@ export interface Ending {
 export const threw: Ending = { _tag: 'Threw' }
 
 /** True for an answer of the application. It rejects `result()`, but the call has done what it was asked for. */
-export const isVerdict = ({ _tag }: Ending): boolean => _tag === 'Declined' || _tag === 'AppliedEarlier'
+export const isVerdict = ({ _tag }: Ending): boolean => _tag === 'Declined'
 
 /** True if the call may have had its effect. If that were an error, a `retry` would repeat the effect. */
 export const isInDoubt = ({ _tag }: Ending): boolean => _tag === 'Indeterminate' || _tag === 'TimedOut'

@@ -1,4 +1,5 @@
-import { type Failure, InvalidReply, InvalidState, wordsOf } from '../../../src/scan/code.js'
+import { InvalidReply, InvalidState } from '../../../src/scan/code.js'
+import { type Failure, wordsOf } from '../../../src/values/failure.js'
 import { isInstance, unlessThrown } from '../../../src/thrown.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 

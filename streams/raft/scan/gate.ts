@@ -11,7 +11,7 @@ import { isWorkDone } from '../../../src/scan/slowWork.js'
 import type { Arrived, Protocol, Screens } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { ElectionWaiting } from '../server/life/electionWaiting.js'
-import { expiryDue } from './keyUpkeep.js'
+import { keyTicks } from '../idempotency/leaderKeys.js'
 import { Leading, type LeadingOptions, type LeadingPorts } from './leading.js'
 import { SlowNotices } from './slowNotices.js'
 
@@ -62,7 +62,7 @@ export class Gate implements Protocol {
           subscriber.add(() => this.stop())
           subscriber.add(state$.subscribe((server) => this.moved(server)))
           const { scan, keyLimits, scheduler } = this.options
-          subscriber.add(expiryDue(scan, keyLimits, scheduler).subscribe(() => this.attempt(() => this.leading.expireKeys())))
+          subscriber.add(keyTicks(scan.hasKeys$, keyLimits, scheduler).subscribe(() => this.attempt(() => this.leading.expireKeys())))
           subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
           const batch$ = clients(this.answer$, state$).pipe(filter((event) => event._tag === 'Proposed'))
           subscriber.add(batch$.subscribe((batch) => this.attempt(() => this.propose(batch))))

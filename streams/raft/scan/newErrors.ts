@@ -1,4 +1,4 @@
-import type { Failure } from '../../../src/scan/code.js'
+import type { Failure } from '../../../src/values/failure.js'
 
 const maxKinds = 256
 const maxVariants = 4

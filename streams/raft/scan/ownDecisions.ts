@@ -1,5 +1,5 @@
 import type { Followed } from '../../../src/scan/follow.js'
-import type { KeyTable } from '../../../src/scan/keys/table.js'
+import type { KeyTable } from '../../../src/idempotency/table.js'
 import type { Replica } from '../../../src/scan/replica.js'
 
 /** Each kept state holds copies of what its command has changed. The reducer's time is a measure of their size. */

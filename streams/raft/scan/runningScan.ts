@@ -4,10 +4,12 @@ import { areSameBytes } from '../../../src/platform.js'
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
-import { type Code, culpritOf, type Failure } from '../../../src/scan/code.js'
+import { type Code, culpritOf } from '../../../src/scan/code.js'
+import type { Failure } from '../../../src/values/failure.js'
 import type { CodecFit } from '../../../src/scan/codecFit.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
-import { noKeys, type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
+import { defaultKeyLimits } from '../../../src/idempotency/limits.js'
+import { noKeys, type KeyTable, tableAfter } from '../../../src/idempotency/table.js'
 import { dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
 import { canSnapshot, needsSlices, restoreKeys, restoreReplica, snapshotInSlices, snapshotOf } from '../../../src/scan/snapshot.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -176,7 +178,9 @@ export class RunningScan<S = unknown> {
     const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
     this.judge?.({ index, before, replica, verdict, outcome })
     if (verdict.keys?.add !== undefined) {
-      const [key, , expiresAt] = verdict.keys.add
+      const [key, , latest] = verdict.keys.add
+      // A full table may drop the key before its day is over.
+      const expiresAt = Math.min(latest, verdict.keys.at + defaultKeyLimits.keepMs)
       this.keyed$.next({ key, index, term, expiresAt, outcome: () => outcome ?? outcomeOf(this.code, index, entry, before, followed)! })
     }
     return { index, result: outcome }

@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import type { Code } from '../../../src/scan/code.js'
-import type { KeyLimits } from '../../../src/scan/keys/admit.js'
+import { checkKeyOptions, defaultKeyLimits, type KeyLimits, keyLimitsOf } from '../../../src/idempotency/limits.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { Conditions } from '../server/life/conditions.js'
@@ -10,7 +10,6 @@ import { consoleOf, type Warn } from '../server/life/warnings.js'
 import type { Wiring } from '../server/contract/wiring.js'
 import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
-import { keyLimitsOf } from './keyUpkeep.js'
 import { userCodeOf } from './userCode.js'
 
 /** All parts of a scan's server share its checked options, with their defaults. */
@@ -41,7 +40,7 @@ export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unkno
     code: userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn),
     tuning,
     heartbeatMs: tuning.heartbeatMs,
-    keyLimits: keyLimitsOf(options),
+    keyLimits: keyLimitsOf(checkKeyOptions(options.idempotencyKeys), roomForKeys(wiring)),
     maxEntryBytes: maxEntryBytesOf(tuning, options.snapshots),
     hasUpkeep: tuning.leaderNoop && !keepsIndexes,
     scheduler,
@@ -51,6 +50,12 @@ export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unkno
     hasReports: wiring.handOver?.reporting !== undefined,
   }
 }
+
+/** A small heap refuses no key, and only shortens the time of the old ones. */
+const roomForKeys = ({ heapBytes = Infinity }: Wiring): KeyLimits => ({
+  ...defaultKeyLimits,
+  longBytes: Math.min(defaultKeyLimits.longBytes, heapBytes / 32),
+})
 
 /** Pieces shift the indexes of commands. A small `maxCommandBytes` alone must not cause that. */
 const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBytes }: SnapshotOptions = {}): number =>

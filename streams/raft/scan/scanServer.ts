@@ -16,7 +16,7 @@ import { json } from '../wire/codec.js'
 import { presentState } from './fromNow.js'
 import { Gate } from './gate.js'
 import { KeyedCalls } from './keyedCalls.js'
-import { keyMetricsOf } from './keyUpkeep.js'
+import { keyMetricsOf } from '../idempotency/leaderKeys.js'
 import type { Outcome } from './outcome.js'
 import { outcomesOf } from './outcomes.js'
 import { logReadability, unreadableCondition, unwritableCondition } from './readability.js'
@@ -88,6 +88,7 @@ const raftWiringOf = (
   dataOwner,
   protocols: gate.protocols,
   electionWaiting: gate.electionWaiting,
+  keyMetrics: () => keyMetricsOf(scan.keys, keyLimits),
   scan: {
     proposals: (how) => scanClients({ ...how, retries: keyedCalls }, gate, pending),
     commandOf: (value, bytes) => withAdded(bytes, code.findAdded(value, bytes), tuning.maxCommandBytes),
@@ -97,7 +98,6 @@ const raftWiringOf = (
     readPart: readWithoutKeys,
     presentState: (sources) => presentState(scan, sources),
     views: (sources) => ({ outcomes: outcomesOf(scan, sources) }),
-    keyMetrics: () => keyMetricsOf(scan, keyLimits),
     hasApplied: (index) => scan.index >= index && scan.isReadable$.value,
     maxApplyMsPerTurn,
   },

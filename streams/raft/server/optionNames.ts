@@ -23,7 +23,7 @@ export const serviceNames = () => without(raftNames(), ofService)
 export const serverAdvice = {
   maxHandedOver: 'write maxApplying',
   beside: "send messages of your own with the server's `ask`, or wrap its network",
-  idempotencyKeys: 'only a server with a scanMachine has keys, so leave it out',
+  idempotencyKeys: 'only a store and a server with a scanMachine have keys, so leave it out',
 }
 
 type Limits = Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>

@@ -97,7 +97,7 @@ const metrics = <C, R>(
         copies: observed.copies.names(),
         storageBytes: observed.openStorage?.sizeBytes() ?? 0,
         nowMs: scheduler.now(),
-        idempotencyKeys: wiring.scan?.keyMetrics(),
+        idempotencyKeys: wiring.keyMetrics?.(),
       }),
     ),
     takeUntil(lifecycle.stopped$),

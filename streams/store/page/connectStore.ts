@@ -20,7 +20,7 @@ import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import { ReadError } from '../../raft/sinks/reading.js'
-import { type Dispatched, withoutKeys } from '../dispatch/dispatch.js'
+import type { Dispatched } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
@@ -197,7 +197,7 @@ const withoutQueries: Querying<Queries> = { query$: lacksQueries, queryStore: la
 const signalAtPage = (options: WaitOptions | undefined): Signal | undefined =>
   signalIn(options, onlySignal, {
     advice: {
-      ...withoutKeys.advice,
+      idempotencyKey: 'a page repeats its commands by itself, and each applies once, so leave it out',
       user: "a page's server takes the user from the token",
       version: 'at a page, give it to `connectStore`',
     },

@@ -142,31 +142,39 @@ describe('a repeat', () => {
     expect(metrics(1).proposals).toMatchObject({ applied: 2, repeated: 2, pending: 0 })
   })
 
+  const selecting = (result: ((total: number) => unknown) | undefined) =>
+    keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0, result && { result }) })
+
   it.each([
-    ['the state', undefined, 'AppliedEarlier'],
-    ['a selected value', (total: number) => ({ total, none: undefined }), 'Applied'],
-    ['undefined', () => undefined, 'Applied'],
-    ['4 KiB', (total: number) => String(total).repeat(4_094), 'Applied'],
-    ['4 KiB of small parts', (total: number) => Array<number>(2_047).fill(total), 'Applied'],
-    ['one byte more', (total: number) => String(total).repeat(4_095), 'AppliedEarlier'],
-    ['more than 4 KiB as UTF-8', () => 'ä'.repeat(2_048), 'AppliedEarlier'],
-    ['a Map', (total: number) => new Map([[total, 1]]), 'AppliedEarlier'],
-  ])('never gets a result from a later state: %s', (_, result: ((total: number) => unknown) | undefined, ending) => {
-    const { once, send } = keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0, result && { result }) })
-    const expected = result === undefined ? 1 : result(1)
-    expect(once(1, 1, 'a')).toEqual({ _tag: 'Applied', index: expect.any(Number), result: expected })
+    ['the state is no result', undefined],
+    ['a selected value', (total: number) => ({ total, none: undefined })],
+    ['undefined', () => undefined],
+    ['bytes', (total: number) => Uint8Array.of(total)],
+    ['65,536 characters', (total: number) => `${total}`.padEnd(65_534, 'ä')],
+    ['65,535 characters of small parts', (total: number) => Array<number>(32_767).fill(total)],
+  ])('gets the result of the first call, and never one from a later state: %s', (_, result: ((total: number) => unknown) | undefined) => {
+    const { once, send } = selecting(result)
+    const first = once(1, 1, 'a')
     send(0, [1])
-    const repeat = { _tag: ending, index: expect.any(Number), result: ending === 'Applied' ? expected : undefined }
-    expect([once(0, 1, 'a'), once(2, 1, 'a')]).toEqual([repeat, repeat])
+    const expected = { _tag: 'Applied', index: expect.any(Number), result: result?.(1) }
+    expect([first, once(0, 1, 'a'), once(2, 1, 'a')]).toEqual([expected, expected, expected])
   })
 
-  it('resolves outcome() and rejects result() if it has no result', async () => {
+  it.each([
+    ['one character more', (total: number) => `${total}`.padEnd(65_535, 'ä'), 'answer with an id instead'],
+    ['a Map', (total: number) => new Map([[total, 1]]), 'the result is an object of the class Map'],
+  ])('fails as the first call did if the table cannot keep the result: %s', (_, result, words) => {
+    const { once, values } = selecting(result)
+    const threw = { _tag: 'Threw', error: { message: expect.stringContaining(words) } }
+    expect([once(1, 1, 'a'), once(0, 1, 'a'), values()]).toMatchObject([threw, threw, [0, 0, 0]])
+  })
+
+  it('resolves result() with a long answer', async () => {
     const { once, call, run } = keyedCluster({ stateMachine: scanMachine(() => answer('x'.repeat(5_000), 1), 0) })
     once(0, 1, 'a')
     const repeat = call(0, 1, 'a')
     run(100)
-    await expect(repeat.outcome()).resolves.toMatchObject({ _tag: 'AppliedEarlier' })
-    await expect(repeat.result()).rejects.toMatchObject({ name: 'IdempotencyError', mayBeApplied: true, mayRepeat: false })
+    await expect(repeat.result()).resolves.toHaveLength(5_000)
   })
 
   it('finds the key of a change that was cut into pieces', () => {
@@ -224,15 +232,17 @@ describe('a call with a key', () => {
     expect([once(1, 1, 'a', 5_000)?._tag, once(1, 1, 'a')?._tag]).toEqual(['Indeterminate', 'Threw'])
   })
 
-  it.each(['ProposeReply', 'AppendEntriesReply'] as const)('gets the state after its own command although it has retried: %s', (tag) => {
-    const { call, link, run, send, server } = keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0) })
+  it.each(['ProposeReply', 'AppendEntriesReply'] as const)('gets a reason that the table lacks although it has retried: %s', (tag) => {
+    const { call, link, run, send, server } = keyedCluster({
+      stateMachine: scanMachine((total: number, n: number) => (n === 1 ? decline(String(total).repeat(5_000)) : total + n), 0),
+    })
     link.route = (message) => (message._tag === tag ? [] : [message])
     const events = seen(call(1, 1, 'a'))
     run(30)
     server(0).kill()
     link.route = (message) => [message]
     send(2, [10], 5_000)
-    expect(events).toMatchObject([{ _tag: 'Applied', result: 1 }])
+    expect(events).toMatchObject([{ _tag: 'Declined', reason: '0'.repeat(5_000) }])
   })
 
   it('applies once, whenever the leader is cut off or hands over', () => {
@@ -494,6 +504,20 @@ describe('the table of keys', () => {
     ]
     send(1, [0])
     expect(values()).toEqual([1, 1, 1])
+  })
+
+  it.each([
+    [9, 2],
+    [10, 1],
+  ])('keeps a key for an hour only once no member may have 0.9.0, which drops none early: cluster version %d', (version, result) => {
+    const { start, run } = scanCluster({ version: 9 })
+    const slow = { stateMachine: sum, heartbeatMs: 5_000, electionTimeoutMs: { min: 20_000, max: 40_000 } }
+    const announcing: Create = ({ network, ...rest }) =>
+      thisRelease({ ...rest, network: (message$, user) => network(message$, { ...user, run: () => ({ ...user.run!(), version }) }) })
+    const [server] = [0, 1, 2].map((i) => start(i, slow, i === 2 ? announcing : thisRelease) as ScanServer<number, unknown>)
+    const calls = [0, 1].map(() => (run(3_600_000), seen(server!.propose(1, { idempotencyKey: 'a' }))))
+    run(1_000)
+    expect(calls).toMatchObject([[{ result: 1 }], [{ result }]])
   })
 
   it('is not read from the disk for a reader', () => {

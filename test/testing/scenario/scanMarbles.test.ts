@@ -11,7 +11,7 @@ it('a diagram proposes with idempotency keys, and has outcomes() as a row', () =
     n1 timeout  4ms
 
     n1 client   ------1--1--2---
-    n1 answer   ------1--=--3---
+    n1 answer   ------=--=--=---
     n1 state    ------1-----3---
   `
   marbles(diagram, {

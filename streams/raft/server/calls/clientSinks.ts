@@ -40,7 +40,7 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   const leases = leasing(tuning, scheduler)
   const calls = {
     proposals: proposalsOf<R>({
-      room: wiring.roomForProposals,
+      room: wiring.heapBytes && wiring.heapBytes / 4,
       scheduler,
       origin,
       maxProposals,

@@ -2,7 +2,7 @@ import { must } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { WaitOptions } from '../../../base/abort.js'
 
-/** The options of `propose` at a server with a `scanMachine`. */
+/** The options of `propose` at a server with a `scanMachine`. A store's `dispatch` has them too. */
 export interface KeyedOptions extends WaitOptions {
   readonly idempotencyKey?: string | undefined
   readonly fingerprint?: string | undefined
@@ -11,7 +11,7 @@ export interface KeyedOptions extends WaitOptions {
 export const keyedNames = ['idempotencyKey', 'fingerprint', 'signal'] as const
 
 export const withoutKeys = {
-  advice: { idempotencyKey: 'only a server with a scanMachine has keys, so let your state machine drop duplicates' },
+  advice: { idempotencyKey: 'only a store and a server with a scanMachine have keys, so let your state machine drop duplicates' },
 }
 
 const maxKeyLength = 255

@@ -62,8 +62,10 @@ export interface Wiring extends SharedWiring {
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
   readonly queueWatch?: QueueWatch
-  /** The memory for pending proposals. Only a replica knows its heap. */
-  readonly roomForProposals?: number
+  /** The memory that the engine gives to objects. Only a replica knows it. */
+  readonly heapBytes?: number
+  /** A scan and a store have idempotency keys. */
+  readonly keyMetrics?: () => KeyMetrics
   readonly scan?: ScanWiring
   /** Wraps two sinks of a server without a `scanMachine`: see `withStandIn`. */
   readonly standIn?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }
@@ -147,7 +149,6 @@ export interface ScanWiring extends ScanChanges {
   readonly proposeOnce: (command: KeyedCommand, propose: (bytes: Uint8Array) => Proposal) => Proposal
   /** The further members of the server that read its log. */
   readonly views: (sources: ChangesSources<unknown>) => object
-  readonly keyMetrics: () => KeyMetrics
 }
 
 /** A command with an idempotency key, as the program has given it and as its codec has encoded it. */

@@ -143,8 +143,12 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
 }
 
 export const keyFamilies = ({ count, bytes, maxBytes }: KeyMetrics): ReadonlyArray<MetricFamily> => [
-  gauge('idempotency_keys', 'Idempotency keys that the scan remembers.', count),
-  gauge('idempotency_keys_fill_ratio', 'Their part of idempotencyKeys.maxBytes. At 1, new keys are refused.', bytes / maxBytes),
+  gauge('idempotency_keys', 'Idempotency keys that this server remembers.', count),
+  gauge(
+    'idempotency_keys_fill_ratio',
+    'Their part of idempotencyKeys.maxBytes. Near 1, old keys go early, or new ones are refused.',
+    bytes / maxBytes,
+  ),
 ]
 
 const outcomesOf = ({ applied, refused, indeterminate, declined, threw = 0, repeated }: ProposalCounts): Record<string, number> => ({

@@ -44,11 +44,11 @@ export interface Metrics extends Counts, Timings {
   readonly unreceivedFailures: number
   /** The progress of each other server. It is empty unless this server leads. */
   readonly followers: ReadonlyArray<FollowerMetrics>
-  /** Only for a `scanMachine`. */
+  /** Only for a `scanMachine` or a store. */
   readonly idempotencyKeys?: KeyMetrics
 }
 
-/** The table of idempotency keys. The leader refuses new keys while `bytes` has reached its `maxBytes`. */
+/** The table of idempotency keys. Once `bytes` has reached `maxBytes`, old keys go early, or new ones are refused. */
 export interface KeyMetrics {
   readonly count: number
   readonly bytes: number

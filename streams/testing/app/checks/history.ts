@@ -9,6 +9,8 @@ import { Checks } from '../../checkers/checker.js'
 /** A change of the store, as the first replica has applied it. */
 export interface Change extends Omit<StoreChange, 'patches'> {
   readonly now: number | null
+  /** The idempotency key of its command, with the user. */
+  readonly key?: string | undefined
   /** The state after it. */
   readonly state: State
   /** The version of that state. */

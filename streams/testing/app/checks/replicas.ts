@@ -1,3 +1,4 @@
+import { outlineOf } from '../../../../src/idempotency/table.js'
 import { isAlarmed } from '../../../../src/service/hashCheck/hashCheck.js'
 import { serial, sessionId } from '../../../../src/service/ids.js'
 import { expiredProblem } from '../../../../src/store/format/problems.js'
@@ -32,6 +33,8 @@ const endText = ({ command, problem }: Pick<Change, 'command' | 'problem'>): str
 export class ReplicaCheck {
   /** The size of the state after an entry, by its index. */
   private readonly sizes = new Map<number, number>()
+  /** The outline of the idempotency keys after an entry, by its index. */
+  private readonly keys = new Map<number, string>()
   /** The ends of the commands of an entry as text, by its index. */
   private readonly ends = new Map<number, string>()
   private readonly comparedAnswers = new WeakSet<BatchAnswer>()
@@ -53,6 +56,7 @@ export class ReplicaCheck {
     for (const change of after.changes) if (change.index <= knownIndex) this.compareChange(id, change)
     this.compareState(id, after)
     this.compareAnswers(id, after)
+    this.compareKeys(id, after)
   }
 
   private record(before: ReplicaState, after: ReplicaState): void {
@@ -123,6 +127,12 @@ export class ReplicaCheck {
       for (const change of this.history.changesAt(index))
         if (change.serial !== null) this.history.replies.set(change, replies[change.serial - firstSerial]?.value)
     }
+  }
+
+  private compareKeys(id: string, { appliedIndex: index, keys }: ReplicaState): void {
+    const text = JSON.stringify(outlineOf(keys))
+    const expected = this.keys.getOrInsert(index, text)
+    if (text !== expected) this.fail(id, index, `Its idempotency keys are ${cut(text, 300)}, and not ${cut(expected, 300)}.`)
   }
 
   private fail(id: string, index: number, how: string): void {

@@ -1,5 +1,7 @@
 import { deepStrictEqual } from 'node:assert'
+import type { Store } from '../../../store/createStore.js'
 import type { StateOf } from '../../../store/define/slice.js'
+import { DispatchError } from '../../../store/dispatch/dispatch.js'
 import { hashCheckMs, sessionTtls } from '../../service/tuning.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedApp, SimulatedUser } from '../application.js'
@@ -11,9 +13,28 @@ type State = StateOf<typeof slices>
 
 const checkIndexes = ({ journal }: State): void => deepStrictEqual(wrongSearchIn(journal.cards), null)
 
+/** With the second, keys expire. With the third, the table fills. */
+const keyLimits = [{}, { keepMs: 4_000 }, { keepMs: 4_000, maxBytes: 1_000 }]
+
+/** Sends a new command or one of its last ten, to one or two replicas at once. */
+const repeater = (): ((user: SimulatedUser<State>) => void) => {
+  const commands: Array<ReturnType<typeof drawCommand>> = []
+  return ({ name, request, random, pick }) => {
+    if (commands.length === 0 || random() < 0.5) commands.push(drawCommand(random, `k${commands.length}`))
+    const command = pick(commands.slice(-10))!
+    const send = (store: Store<State>): unknown => store.dispatch(command, { user: name, idempotencyKey: command.payload }).outcome()
+    for (let calls = whole(random, { min: 1, max: 2 }); calls > 0; calls--) request(send).catch(unlessOfDispatch)
+  }
+}
+
+const unlessOfDispatch = (error: unknown): void => {
+  if (!(error instanceof DispatchError)) throw error
+}
+
 /**
  * The application of `rxraft sim --workload store`. Its clients do not wait for the end of a command before the next
- * one. Some commands are aborted, and some are followed by a read. With `isUpgraded`, version 1 runs first.
+ * one. Some commands are aborted, and some are followed by a read. A further client repeats commands with
+ * idempotency keys. With `isUpgraded`, version 1 runs first.
  */
 export const journalOf = (seed: number, clients: number, isUpgraded: boolean) => (): SimulatedApp<typeof slices> => {
   /** The number of each reduced command, by its token. Its reducer answers with that. */
@@ -30,13 +51,14 @@ export const journalOf = (seed: number, clients: number, isUpgraded: boolean) =>
     })
     return random() < 0.3 && read(checkIndexes)
   }
-  const common = { slices, hashCheckMs, sessionTtlMs: oneOf(randomFor(seed, 'journal'), sessionTtls) }
+  const drawn = randomFor(seed, 'journal')
+  const common = { slices, hashCheckMs, sessionTtlMs: oneOf(drawn, sessionTtls), idempotencyKeys: oneOf(drawn, keyLimits) }
   return {
     ...common,
     version: 2,
     migrations,
     ...(isUpgraded && { previous: common }),
-    users: Object.fromEntries(Array.from({ length: clients }, (_, i) => [`client${i + 1}`, client])),
+    users: { ...Object.fromEntries(Array.from({ length: clients }, (_, i) => [`client${i + 1}`, client])), repeater: repeater() },
     always: (state) => {
       numbers.set(state.journal.last.at(-1) ?? '', state.journal.count)
       checkIndexes(state)

@@ -98,7 +98,7 @@ export class Page {
   /** Resolves as `Indeterminate` if the page closes first. */
   dispatch(command: Command, signal: AbortSignal): Promise<DispatchEnding> {
     const { process, user, code } = this.parts
-    const checkEnd = this.cluster.checks.commands.dispatched(command, user?.id ?? null, code.version)
+    const checkEnd = this.cluster.checks.commands.dispatched(command, { user: user?.id, version: code.version })
     const call = { command }
     this.pending.add(call)
     return new Promise((resolve) => {

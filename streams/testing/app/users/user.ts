@@ -2,7 +2,7 @@ import { firstValueFrom, Observable, tap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { QueryResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/values/state.js'
-import { signalIn, type WaitOptions } from '../../../base/abort.js'
+import { onlySignal, signalIn, type WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'
 import { Dispatched, type DispatchError, type DispatchEnding } from '../../../store/dispatch/dispatch.js'
@@ -139,11 +139,14 @@ export class User {
   private dispatch(command: Command, options: WaitOptions | undefined): Dispatched {
     const { name, process, cluster } = this
     const { story } = cluster.run
+    const signal = signalIn(options, onlySignal, {
+      advice: { idempotencyKey: 'give it at a replica, as in `request((store) => store.dispatch(command, options))`' },
+    })
     this.code.rootReducer.validate(command)
     story.tell(name, `dispatches ${commandText(command)}`)
     const withdrawal = new AbortController()
     const dispatched = new Dispatched(() => withdrawal.abort())
-    dispatched.abortWith(options?.signal)
+    dispatched.abortWith(signal)
     const ended = (end: DispatchEnding): void => {
       if (end._tag !== 'Reduced') story.tell(name, `gets ${endText(end)} for ${commandText(command)}`)
       this.ends.add(end._tag)

@@ -58,6 +58,7 @@ import { shortLife } from './shortLife.js'
 import { simulator } from './simulator.js'
 import { slowClusters } from './slowClusters.js'
 import { store } from './store.js'
+import { storeKeys } from './storeKeys.js'
 import { stranger } from './stranger.js'
 import { streams } from './streams.js'
 import { successors } from './successors.js'
@@ -159,6 +160,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   dividing,
   simulator,
   idempotencyKeys,
+  storeKeys,
   slowClusters,
   formerLeader,
   lateBytes,

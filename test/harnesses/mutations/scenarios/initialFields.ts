@@ -8,7 +8,7 @@ const releaseOf = (initial: Record<string, number>) => ({
     name: 'shop',
     initial,
     reducers: (reducer) => ({
-      removed: reducer(t.string, (all, key) => Object.fromEntries(Object.entries(all).filter(([other]) => other !== key))),
+      removed: reducer(t.string, (all, key) => void Reflect.deleteProperty(all, key)),
       reset: reducer(() => ({ sum: 0 })),
     }),
   }),

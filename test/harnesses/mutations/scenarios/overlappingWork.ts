@@ -131,7 +131,7 @@ export const overlappingWork: Scenario = {
     const terms = workers[0]!.terms()
     calls.forEach(({ term, hasSignal, end }, n) => {
       const applied = terms[n] ?? []
-      const isDone = end === 'Reduced' || end === 'Applied' || end === 'AppliedEarlier'
+      const isDone = end === 'Reduced' || end === 'Applied'
       if (term !== null && applied.some((other) => other !== term)) say('term', `a call of term ${term} is applied in ${applied.join()}`)
       const isTrue = end === 'Indeterminate' ? applied.length <= 1 : end !== undefined && applied.length === Number(isDone)
       if (!isTrue) say('outcome', `a call has ended as ${end}, and is applied ${applied.length} times`)

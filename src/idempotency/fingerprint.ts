@@ -1,6 +1,6 @@
-import { crc32 } from '../../crc32.js'
-import { classOf } from '../../options/kind.js'
-import { isObjectLiteral } from '../../records.js'
+import { crc32 } from '../crc32.js'
+import { classOf } from '../options/kind.js'
+import { isObjectLiteral } from '../records.js'
 
 /*
  * A fingerprint tells a retry from another command with the same key. It has two checksums, and one match suffices.
