@@ -42,11 +42,9 @@ export class KeyCheck {
     const firstHistory = this.histories.length - 1
     this.calledAt.getOrInsert(key, this.run.time.now)
     return (end) => {
-      const firstIn = (history: History): KeyedRun | undefined =>
-        this.runsOf(history, key).findLast(({ change }) => change.index <= end.index)
-      const history = this.histories.slice(firstHistory).findLast((one) => endsAs(end, firstIn(one)))
+      const history = this.histories.slice(firstHistory).findLast((one) => this.runsAt(one, key, end.index).some((run) => endsAs(end, run)))
       if (history !== undefined) return history
-      const first = firstIn(this.histories.at(-1)!)
+      const first = this.runsAt(this.histories.at(-1)!, key, end.index).at(-1)
       const why = first === undefined ? 'no command has its idempotency key' : `its key has ended otherwise in entry ${first.change.index}`
       this.fail(command, user, `ended as ${cut(canonical(end), 300)}, and ${why}.`)
       return null
@@ -83,14 +81,18 @@ export class KeyCheck {
     return this.tableOf(history).get(key) ?? []
   }
 
+  /** The runs whose outcome a call in this entry may get. A key can expire and run again within one entry. */
+  private runsAt(history: History, key: string, index: number): ReadonlyArray<KeyedRun> {
+    const runs = this.runsOf(history, key).filter(({ change }) => change.index <= index)
+    return runs.slice(runs.at(-1)?.change.index === index ? -2 : -1)
+  }
+
   private fail(command: StoreCommand, user: string | undefined, what: string): void {
     this.run.story.fail('each command once', `${commandText(command, user)} ${what}`)
   }
 }
 
-const endsAs = (end: Acknowledged, first: KeyedRun | undefined): boolean => {
-  if (first === undefined) return false
-  const { change, history } = first
+const endsAs = (end: Acknowledged, { change, history }: KeyedRun): boolean => {
   if (end._tag === 'Threw') return end.message === change.problem || !isShort(canonical({ text: change.problem }))
   if ((end._tag === 'Reduced') !== (change.problem === null)) return false
   if (end.isExpired === true || !history.replies.has(change)) return true
