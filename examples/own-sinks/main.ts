@@ -1,10 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
-import { connect } from '@nats-io/transport-node'
 import { answer, isCallError, scanMachine } from 'rxraft'
 import { openRaft } from 'rxraft/node'
-import { natsNetwork } from './natsNetwork.ts'
+import { connectNats, natsNetwork } from './natsNetwork.ts'
 import { postgresStorage } from './postgresStorage.ts'
 
 /*
@@ -17,7 +16,7 @@ const { ID = 'n1', NATS = '127.0.0.1:4222', DATABASE = `postgres://127.0.0.1/${I
 
 const noted = (lengths: Record<string, number>, { name, note }: { name: string; note: string }) => answer((lengths[name] = note.length))
 
-const nats = await connect({ servers: NATS, maxReconnectAttempts: -1, reconnectTimeWait: 200 })
+const nats = await connectNats(NATS)
 const server = await openRaft({
   id: ID,
   peers: 'n1,n2,n3',

@@ -94,11 +94,22 @@ export const reasonAmong = (conditions: ReadonlyArray<Condition>): string | null
 /**
  * No event reports a stall, so it is read from the server. A disk that is known to be full is not called stalled too.
  */
-export const withStalledDisk = (conditions: ReadonlyArray<Condition>, server: Server, now: number): ReadonlyArray<Condition> => {
+export const withStalledDisk = (
+  conditions: ReadonlyArray<Condition>,
+  server: Server,
+  now: number,
+  hasOwnStorage = false,
+): ReadonlyArray<Condition> => {
   if (!isDiskStalled(server, now) || !meaningOf(conditions).stores) return conditions
-  const remedy = conditions.some(({ _tag }) => _tag === 'BusyThreadPool')
-    ? "Check that disk first, because calls that wait for a hung volume also fill Node's thread pool. If the disk is well, limit the other work in that pool."
-    : 'Check that disk, or replace the replica.'
-  const message = `The disk of ${server.id} has not finished a write in ${server.settings.diskStallMs / 1_000} s. ${remedy}`
+  const what = `of ${server.id} has not finished a write in ${server.settings.diskStallMs / 1_000} s.`
+  const message = hasOwnStorage ? `The database ${what} ${databaseRemedy}` : `The disk ${what} ${diskRemedy(conditions)}`
   return [...conditions, { _tag: 'DiskStalled', message }]
 }
+
+const databaseRemedy =
+  'Check that database, its locks and the connection to it. After two minutes the replica stops, so that it can connect anew.'
+
+const diskRemedy = (conditions: ReadonlyArray<Condition>): string =>
+  conditions.some(({ _tag }) => _tag === 'BusyThreadPool')
+    ? "Check that disk first, because calls that wait for a hung volume also fill Node's thread pool. If the disk is well, limit the other work in that pool."
+    : 'Check that disk, or replace the replica.'

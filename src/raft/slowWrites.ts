@@ -70,6 +70,12 @@ const causeOf = ({ cause, score, poolScore }: SlowWrites): SlowCause | null => {
   return poolScore > 0 ? 'BusyThreadPool' : 'SlowDisk'
 }
 
+/** `SlowDisk` at a replica with a user's own storage. */
+export const slowDatabaseCondition = (id: NodeId): Condition => ({
+  _tag: 'SlowDisk',
+  message: `The database of ${id} takes more than ${slowMs} ms for a write, which slows commands and elections. Check its load, its locks and the connection to it.`,
+})
+
 export const slowWritesCondition = (id: NodeId, cause: SlowCause): Condition => ({
   _tag: cause,
   message:

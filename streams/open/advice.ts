@@ -25,6 +25,10 @@ export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode)
   return { ...rejected, reason }
 }
 
+/** The same for a replica with a user's own storage. */
+export const forDatabase = (rejected: Rejected | null): Rejected | null =>
+  rejected && { ...rejected, reason: rejected.reason.replaceAll(/(data )?directory/g, 'database') }
+
 /** A rejection as a line of the log. It leaves out the caller's port, so that repeated calls are one condition. */
 export const rejectionText = ({ from, kind, reason }: Rejected): string =>
   from === null || kind === 'removed' ? reason : `Refused ${from.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '')}: ${reason}`

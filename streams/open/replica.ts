@@ -31,6 +31,7 @@ import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
 import { starting } from './runtime.js'
 import type { Site } from './site.js'
+import { explainingOwnCopy } from './ownCopy.js'
 import { watchSlowWrites } from './slowWrites.js'
 
 /** The properties and methods that `openStore` and `openRaft` add to their server. */
@@ -97,8 +98,12 @@ interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readInd
 /** Starts a server on its site, and makes it a replica. Resolves when its port is open, and it has its state. */
 export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
   const { server, internals, raft, parts, readIndex, missingSlices } = service
+  const explained = explainingOwnCopy(site.id, raft.rejected$, site.scheduler)
   const health = (): ReplicaHealth =>
-    parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
+    parts.reduce(
+      (all, part) => ({ ...all, ...part.health?.(server, internals) }),
+      explained(healthOf(site.autopilot, raft, server.stopped$)),
+    )
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [
     backups.family(),
@@ -127,8 +132,8 @@ const attachParts = <S extends Startable, Internals>(site: Site, { server, inter
   }
 }
 
-const slowWritesOf = ({ id, scheduler, platform: { poolJob$ }, wiring: { state$, warn } }: Site): Part<unknown> => ({
-  condition$: watchSlowWrites({ id, server: () => state$.value, scheduler, warn, poolJob$ }),
+const slowWritesOf = ({ id, options, scheduler, platform: { poolJob$ }, wiring: { state$, warn } }: Site): Part<unknown> => ({
+  condition$: watchSlowWrites({ id, server: () => state$.value, scheduler, warn, poolJob$, hasOwnStorage: options.storage !== undefined }),
 })
 
 const withOrigin =

@@ -9,7 +9,7 @@ import { LagWatch } from '../raft/server/life/lagWatch.js'
 import { ServerStates } from '../raft/server/life/milestones.js'
 import type { SharedWiring } from '../raft/server/contract/wiring.js'
 import type { Notify } from '../raft/storage/disk/notice.js'
-import { rewording } from './advice.js'
+import { forDatabase, rewording } from './advice.js'
 import { checkMessageLimit } from './messageLimit.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { notifying, pilotedRuntime, type Platform } from './runtime.js'
@@ -53,6 +53,8 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
   platform.takeFound?.(() => runtime.autopilot.found())
   const { isHeld$, reachesAll } = runtime.autopilot
-  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot), standsAtOnce: true, isHeld$, reachesAll }
+  const ofReplica = rewording(runtime.autopilot)
+  const reword: typeof ofReplica = options.storage === undefined ? ofReplica : (rejected) => forDatabase(ofReplica(rejected))
+  const wiring = { state$, conditions, lags, warn, reword, standsAtOnce: true, isHeld$, reachesAll }
   return { ...runtime, id, options, signal, platform, scheduler, events, wiring, diskFull$, admin$ }
 }

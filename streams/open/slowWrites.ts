@@ -1,7 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { defer, distinctUntilChanged, finalize, interval, map, Observable, scan, type SchedulerLike, Subscription, tap } from 'rxjs'
 import type { Condition } from '../../src/raft/conditions.js'
-import { noSlowWrites, type Sample, sampleEveryMs, slowWritesCondition, stepSlowWrites } from '../../src/raft/slowWrites.js'
+import {
+  noSlowWrites,
+  type Sample,
+  sampleEveryMs,
+  slowDatabaseCondition,
+  slowWritesCondition,
+  stepSlowWrites,
+} from '../../src/raft/slowWrites.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { filterMap } from '../base/rx/hotInternals.js'
 
@@ -13,6 +20,7 @@ interface SlowWritesOptions {
   readonly server: () => Server | null
   readonly scheduler: SchedulerLike
   readonly warn: (message: string) => void
+  readonly hasOwnStorage?: boolean
   /** A simulation has no thread pool, and gives its own job. */
   readonly poolJob$?: Observable<unknown> | undefined
 }
@@ -23,7 +31,13 @@ export const watchSlowWrites = (options: SlowWritesOptions): Observable<Conditio
     scan(stepSlowWrites, noSlowWrites),
     map(({ cause }) => cause),
     distinctUntilChanged(),
-    map((cause) => cause && slowWritesCondition(options.id, cause)),
+    map(
+      (cause) =>
+        cause &&
+        (options.hasOwnStorage === true && cause === 'SlowDisk'
+          ? slowDatabaseCondition(options.id)
+          : slowWritesCondition(options.id, cause)),
+    ),
     tap((condition) => condition && options.warn(condition.message)),
   )
 

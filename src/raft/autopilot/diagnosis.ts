@@ -22,7 +22,7 @@ import { followerConditions, toleranceAt, whyNoCommits } from './tolerance.js'
 export const conditionsOf = (state: AutopilotState): ReadonlyArray<Condition> => {
   const { conditions = [], server, now } = state
   const known = [
-    ...withStalledDisk(conditions, server, now),
+    ...withStalledDisk(conditions, server, now, state.settings.hasOwnStorage),
     ...noCommits(state),
     ...followerConditions(state),
     otherHistoryAt(state) ?? [],

@@ -2,7 +2,7 @@ import type { Condition } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { refusedLeader } from '../rules/otherHistory.js'
 import { isVoter, members, voterSets } from '../state/configuration.js'
-import { contradicts } from '../state/contradiction.js'
+import { contradictsBase } from '../state/contradiction.js'
 import { leaderOf, type Server } from '../state/server.js'
 import { heardWithin } from './discovery.js'
 import { type AutopilotState, hasData } from './state.js'
@@ -37,21 +37,26 @@ export const otherHistoryAt = (state: AutopilotState): Condition | null => {
   const heard = heardOfOtherHistories(state)
   const others = leader === null ? heard.map(({ id }) => id).toSorted() : [leader]
   if (others.length === 0) return null
+  const remedy = state.settings.hasOwnStorage === true ? remedyForDatabases : remedyForDirectories
   // The messages of a leader that runs from a copy are ignored, so only its status shows its history.
   const isLeftOut = leaderOf(server) === null && heard.some(({ failureTolerance }) => failureTolerance !== null)
   return leader !== null || isLeftOut || isOnlyVoter(server)
-    ? { _tag: 'OtherHistory', message: otherHistoryText(server.id, others) }
+    ? { _tag: 'OtherHistory', message: otherHistoryText(server.id, others, remedy) }
     : { _tag: 'OtherHistoryHeard', message: `${causeText(server.id, others)} The two never mix. ${remedy}` }
 }
 
 /** Why the server `id` does not serve, and what to do. */
-export const otherHistoryText = (id: NodeId, others: ReadonlyArray<NodeId>): string =>
+export const otherHistoryText = (id: NodeId, others: ReadonlyArray<NodeId>, remedy = remedyForDirectories): string =>
   `${causeText(id, others)} ${id} keeps its data, and serves nothing. ${remedy}`
 
 const causeText = (id: NodeId, others: ReadonlyArray<NodeId>): string =>
   `${id} has another history than ${namesText(others)}, because a directory was restored or a machine was reverted.`
 
-const remedy =
+const remedyForDatabases =
+  'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and keep a copy of each ' +
+  'database there, because it has writes that the first side lacks. Then start those replicas empty (docs/lost-data.md#two-histories).'
+
+const remedyForDirectories =
   'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and move their ' +
   'directories away: `rxraft recover` can read the writes in them, on a machine that cannot reach the cluster. Then start those ' +
   'replicas empty (docs/lost-data.md#two-histories).'
@@ -68,11 +73,12 @@ const heardOfOtherHistories = (state: AutopilotState): ReadonlyArray<Status> => 
 
 /** True if the data of that replica can never be part of this replica's log. */
 export const isOfOtherHistory = (other: Status, state: AutopilotState): boolean => {
-  const { id, founding, committed } = other
+  const { id, founding, committed, starts } = other
   const { server, record } = state
   if (!hasData(state) || !other.hasData || founding === null || record.founding === null) return false
   if (founding.clusterId !== record.founding.clusterId) return countedPeers(state).includes(id)
   // Nothing commits without an only voter, so its log has every committed entry.
   const isLacking = isOnlyVoter(server) && committed.index > server.commitIndex && server.log.termAt(committed.index) !== committed.term
-  return isLacking || contradicts(server, committed.index, committed.term)
+  // A longer log with a later term contradicts this one only by where its terms began.
+  return isLacking || contradictsBase(server, { ...committed, ...(starts && { starts }) })
 }

@@ -1,5 +1,6 @@
 import { answers } from '../rules/checkQuorum.js'
 import type { Member } from '../state/configuration.js'
+import { startsUpTo } from '../state/log.js'
 import { leads } from '../state/server.js'
 import { hasElapsed } from '../waits.js'
 import { contactsOf, hasLostPatience } from './contacts.js'
@@ -22,7 +23,8 @@ export const statedBy = (state: AutopilotState): Status => {
   const { rank, stores } = ownMeaning(state)
   const why = whyNoCommits(state)
   const ofLeader = { failureTolerance: toleranceAt(state), prospects: prospectsAt(state, self), ...(why !== null && { whyNoCommits: why }) }
-  return { ...self, rank, stores, unreached: unreachedVoters(state), ...ofLeader }
+  const history = leads(state.server) && { starts: startsUpTo(state.server.log, state.server.commitIndex) }
+  return { ...self, rank, stores, unreached: unreachedVoters(state), ...ofLeader, ...history }
 }
 
 const prospectsAt = (state: AutopilotState, self: Status): Status['prospects'] => {

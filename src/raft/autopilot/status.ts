@@ -2,6 +2,7 @@ import * as t from 'io-ts'
 import { Incarnation, LogIndex, NodeId, Term } from '../ids.js'
 import { Address } from '../state/address.js'
 import { isCopy, type LastRun, lastRunOf, Run } from '../state/runs.js'
+import { WithStarts } from '../state/termStarts.js'
 
 /*
  * Not in the paper. Replicas that bootstrap and heal their own cluster exchange their statuses, beside Raft and
@@ -70,6 +71,9 @@ const Facts = t.type({
 /** Only from a leader: why no command commits. */
 const Stall = t.partial({ whyNoCommits: t.string })
 
+/** Only from a leader: where the last terms began, up to `committed`. 0.9.0 leaves them out. */
+const History = WithStarts
+
 /** Only from a founder at which `rxraft found` has run: the `clusterId` of the founding that it has permitted. */
 const Permission = t.partial({ permitted: t.string })
 
@@ -77,7 +81,7 @@ const Permission = t.partial({ permitted: t.string })
 const Unread = t.partial({ clusterVersion: t.number })
 
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([Facts, Stall, Permission, Unread])
+export const Status = t.intersection([Facts, Stall, History, Permission, Unread])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

@@ -1,8 +1,7 @@
-import { after, before, type LogIndex, logIndex, maxIndex, nextTerm, type Term } from '../ids.js'
+import { after, before, type LogIndex, logIndex, maxIndex, type Term } from '../ids.js'
 import { type Configuration, isAnonymous, versionOf } from './configuration.js'
 import { configurationIn, type Entry } from './entry.js'
-import type { Log, LogBase, ReadLimit } from './log.js'
-import { maxTermStarts, type TermStarts } from './termStarts.js'
+import { type Log, type LogBase, type ReadLimit, startsUpTo } from './log.js'
 import { knowsHistories } from './version.js'
 
 /**
@@ -223,15 +222,6 @@ class ChunkedLog implements Log {
     for (let slot = start; slot < end; slot++) bytes -= this.chunks[nextChunk - 1]!.entries[slot & (chunkLength - 1)]!.size
     return bytes
   }
-}
-
-/** The `starts` of a base at `index`: those of the present base, and those of the entries up to there. */
-const startsUpTo = (log: Log, index: LogIndex): TermStarts => {
-  const { base } = log
-  const starts: [LogIndex, Term][] = [...(base.starts ?? [[base.index, base.term]])]
-  for (let first = log.firstIndexOf(nextTerm(base.term)); first <= index; first = log.firstIndexOf(nextTerm(log.termAt(first)!)))
-    starts.push([first, log.termAt(first)!])
-  return starts.slice(-maxTermStarts)
 }
 
 /** As many of `entries` as `maxBytes` allows, and always the first. */

@@ -15,6 +15,9 @@ interface Committed {
   readonly commitIndex: LogIndex
 }
 
+/** The end of a log's beginning, of which only the terms are known. */
+type Base = Omit<LogBase, 'configuration'>
+
 /** True if a log that has this term at this index contradicts this log. */
 export const contradicts = ({ log, commitIndex }: Committed, index: LogIndex, term: Term): boolean => {
   if (index > commitIndex) return term < log.termAt(commitIndex)!
@@ -22,7 +25,7 @@ export const contradicts = ({ log, commitIndex }: Committed, index: LogIndex, te
 }
 
 /** True if the log behind a snapshot with this base contradicts this log. */
-export const contradictsBase = (own: Committed, base: LogBase): boolean =>
+export const contradictsBase = (own: Committed, base: Base): boolean =>
   own.commitIndex < base.index ? excludes(base, own.commitIndex, own.log.termAt(own.commitIndex)!) : contradicts(own, base.index, base.term)
 
 /**
@@ -40,7 +43,7 @@ export const contradictsEntries = (own: Committed, prev: LogIndex, entries: Read
 }
 
 /** True if `base` proves that its compacted log had another term at this index. */
-const excludes = (base: LogBase, index: LogIndex, term: Term): boolean => {
+const excludes = (base: Base, index: LogIndex, term: Term): boolean => {
   const start = base.starts?.findLast(([first]) => first <= index)
   return start === undefined ? term > (base.starts?.[0]?.[1] ?? base.term) : term !== start[1]
 }

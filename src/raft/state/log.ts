@@ -1,7 +1,7 @@
 import type { Configuration } from './configuration.js'
 import type { Entry } from './entry.js'
-import { type LogIndex, logIndex, maxIndex, minIndex, type Term } from '../ids.js'
-import type { TermStarts } from './termStarts.js'
+import { type LogIndex, logIndex, maxIndex, minIndex, nextTerm, type Term } from '../ids.js'
+import { maxTermStarts, type TermStarts } from './termStarts.js'
 
 /**
  * The base of a log, before its first entry: index and term of the last entry that a snapshot replaced (Figure 13's
@@ -92,4 +92,13 @@ const lastShared = (a: Log, b: Log, isShared: (index: LogIndex) => boolean): Log
     else high = middle - 1
   }
   return logIndex(low)
+}
+
+/** The `starts` of a base at `index`: those of the present base, and those of the entries up to there. */
+export const startsUpTo = (log: Log, index: LogIndex): TermStarts => {
+  const { base } = log
+  const starts: [LogIndex, Term][] = [...(base.starts ?? [[base.index, base.term]])]
+  for (let first = log.firstIndexOf(nextTerm(base.term)); first <= index; first = log.firstIndexOf(nextTerm(log.termAt(first)!)))
+    starts.push([first, log.termAt(first)!])
+  return starts.slice(-maxTermStarts)
 }

@@ -13,6 +13,9 @@ import { describeBytes } from './values.js'
 
 export type NetworkTests = Readonly<Record<string, (use: NetworkUse) => Promise<void>>>
 
+/** A leader sends this many requests before it waits for an answer. */
+const inFlight = 64
+
 const absent = nodeId('n4')
 
 /** Sends it until it has arrived. Some networks lose messages. */
@@ -72,6 +75,29 @@ export const everyNetwork: NetworkTests = {
     for (const from of servers) for (const to of servers) if (from !== to) from.send(to.id, 1)
     await use.silence()
     for (const { id, received } of servers) for (const { message } of received) same(message.to, id, `\`to\` of a message that ${id} got`)
+  },
+  'the requests that a leader has in flight take no round each': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    await use.silence()
+    let last = 0
+    const timeOf = async (burst: number, limitMs = Infinity): Promise<number> => {
+      const began = use.now()
+      for (let i = 0; i < burst; i++) n1.send(n2.id, ++last)
+      let looks = 0
+      await use.until(
+        'The last message of a burst',
+        () => n2.numbersFrom(n1.id).includes(last) || use.now() - began > limitMs,
+        () => ++looks % 10 === 0 && n1.send(n2.id, last),
+      )
+      return use.now() - began
+    }
+    // The first message may be lost, and a busy machine may delay one burst.
+    const limitMs = 16 * Math.min(await timeOf(1), await timeOf(1)) + 300
+    const isSlow = async (): Promise<boolean> => (await timeOf(inFlight, limitMs)) > limitMs
+    holds(
+      !((await isSlow()) && (await isSlow())),
+      `${inFlight} messages took over 16 times as long as one: send those that wait together, or do not wait for each`,
+    )
   },
   'it works on after a flood of messages, also to a server that is not there': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')

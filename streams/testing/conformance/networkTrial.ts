@@ -148,6 +148,10 @@ export class NetworkUse {
     )
   }
 
+  now(): number {
+    return (this.trial.scheduler ?? realClock).now()
+  }
+
   /** Waits until `holds`, and does `act` before each look. */
   async until(awaited: string, holds: () => boolean, act: () => void = () => undefined): Promise<void> {
     this.awaited = awaited

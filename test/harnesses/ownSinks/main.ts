@@ -19,7 +19,7 @@ const options = tool('own-sinks', 'Runs the suites and the faults of examples/ow
 const root = mkdtempSync(join(tmpdir(), 'rxraft-own-sinks-'))
 chmodSync(root, 0o711) // PostgreSQL may run as another user.
 const secret = randomBytes(32).toString('hex')
-const [natsPort, postgresPort, ...ports] = await freePorts(10)
+const [natsPort, postgresPort, ...ports] = await freePorts(12)
 const nats = new Nats(options.nats, natsPort!)
 const postgres = new Postgres(options.postgres, join(root, 'postgres'), postgresPort!)
 try {

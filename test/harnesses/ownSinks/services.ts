@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { chownSync, mkdirSync } from 'node:fs'
+import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import pg from 'pg'
 import { Running } from '../../e2e/processes.js'
@@ -11,18 +12,64 @@ export class Nats {
 
   constructor(
     private readonly program: string,
-    private readonly port: number,
+    readonly port: number,
   ) {
     this.address = `127.0.0.1:${port}`
   }
 
-  async start(): Promise<void> {
-    this.running = new Running(spawn(this.program, ['--addr', '127.0.0.1', '--port', String(this.port)]))
+  async start(...flags: ReadonlyArray<string>): Promise<void> {
+    this.running = new Running(spawn(this.program, ['--addr', '127.0.0.1', '--port', String(this.port), ...flags]))
     await this.running.says(/Server is ready/)
   }
 
   async kill(): Promise<void> {
     await this.running?.kill('SIGKILL')
+  }
+}
+
+/** Passes connections on to a port of loopback. One that is silenced carries nothing more, and never closes. */
+export class Line {
+  /** Silences the connection whose caller next sends this text, after the text has passed. */
+  silenceAfter: string | null = null
+  private readonly heard = new Set<Socket>()
+  private readonly sockets: Socket[] = []
+  private readonly server
+
+  constructor(
+    readonly port: number,
+    target: number,
+  ) {
+    this.server = createServer({ noDelay: true }, (near) => {
+      const far = connect({ port: target, host: '127.0.0.1', noDelay: true })
+      this.heard.add(near.unref())
+      far.unref()
+      this.sockets.push(near, far)
+      for (const [from, to] of [
+        [near, far],
+        [far, near],
+      ] as const)
+        from
+          .on('error', () => undefined)
+          .on('data', (bytes) => this.heard.has(near) && to.write(bytes))
+          .on('close', () => this.heard.has(near) && to.destroy())
+      near.on('data', (bytes: Buffer) => {
+        if (this.silenceAfter === null || !bytes.includes(this.silenceAfter)) return
+        this.silenceAfter = null
+        this.heard.delete(near)
+      })
+    })
+      .listen(port, '127.0.0.1')
+      .unref()
+  }
+
+  /** Later connections work, as those to another server of the broker would. */
+  silenceAll(): void {
+    this.heard.clear()
+  }
+
+  close(): void {
+    this.server.close()
+    for (const socket of this.sockets) socket.destroy()
   }
 }
 
@@ -36,7 +83,7 @@ export class Postgres {
   constructor(
     private readonly programs: string,
     private readonly folder: string,
-    private readonly port: number,
+    readonly port: number,
   ) {
     mkdirSync(folder)
     if (user.uid !== undefined) chownSync(folder, user.uid, user.gid)
@@ -50,8 +97,8 @@ export class Postgres {
     return join(this.programs, 'psql')
   }
 
-  urlOf(database: string): string {
-    return `postgres://raft@127.0.0.1:${this.port}/${database}`
+  urlOf(database: string, port = this.port): string {
+    return `postgres://raft@127.0.0.1:${port}/${database}`
   }
 
   async start(): Promise<void> {

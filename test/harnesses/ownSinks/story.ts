@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { restoreReplica } from 'rxraft/node'
 import { postgresStorage } from '../../../examples/own-sinks/postgresStorage.js'
 import { killEach, run, Running } from '../../e2e/processes.js'
-import type { Nats, Postgres } from './services.js'
+import { Line, type Nats, type Postgres } from './services.js'
 
 const program = fileURLToPath(new URL('replica.js', import.meta.url))
 const founders = ['n1', 'n2', 'n3']
@@ -30,8 +30,8 @@ class Service {
     private readonly ports: ReadonlyArray<number>,
   ) {}
 
-  async start(id: string): Promise<void> {
-    const own = { ID: id, DATABASE: this.postgres.urlOf(id), PORT: String(this.portOf(id)), LISTEN: this.listenOf(id) }
+  async start(id: string, databasePort?: number): Promise<void> {
+    const own = { ID: id, DATABASE: this.postgres.urlOf(id, databasePort), PORT: String(this.portOf(id)), LISTEN: this.listenOf(id) }
     const replica = new Running(spawn(process.execPath, [program], { env: { ...this.env, ...own } }))
     await replica.says(/serves at port/)
     this.running.set(id, replica)
@@ -111,9 +111,10 @@ class Service {
   }
 }
 
-/** Takes the example through its faults. It needs two ports for each of four replicas. */
+/** Takes the example through its faults. It needs two ports for each of four replicas, and two more. */
 export const playStory = async (nats: Nats, postgres: Postgres, secret: string, ports: ReadonlyArray<number>): Promise<void> => {
-  const service = new Service({ NATS: nats.address, SECRET: secret }, postgres, ports)
+  const [toNats, toPostgres] = [new Line(ports[8]!, nats.port), new Line(ports[9]!, postgres.port)]
+  const service = new Service({ NATS: `127.0.0.1:${toNats.port}`, SECRET: secret }, postgres, ports)
   const follower = async (): Promise<string> => ((await service.leader()) === 'n2' ? 'n3' : 'n2')
   const startEmpty = (id: string): Promise<void> => postgres.renew(id).then(() => service.start(id))
 
@@ -129,6 +130,32 @@ export const playStory = async (nats: Nats, postgres: Postgres, secret: string, 
     await nats.kill()
     await pause(2_000)
     await nats.start()
+  })
+  await service.through('a silent broker', async () => {
+    toNats.silenceAll()
+    const began = performance.now()
+    await pause(1_000)
+    const known = service.acknowledged.size
+    await until('a write', () => service.write().then(() => service.acknowledged.size > known))
+    assert.ok(performance.now() - began < 10_000, 'The replicas have not left the silent broker within ten seconds.')
+  })
+  await service.through('refused logins', async () => {
+    await nats.kill()
+    await nats.start('--user', 'other', '--pass', secret)
+    await pause(3_000)
+    await nats.kill()
+    await nats.start()
+  })
+  await service.through('a machine that has died inside a commit', async () => {
+    const dying = await follower()
+    await service.kill(dying)
+    await service.start(dying, toPostgres.port)
+    toPostgres.silenceAfter = 'INSERT INTO raft_rows'
+    await until('a commit', () => Promise.resolve(toPostgres.silenceAfter === null))
+    await service.kill(dying)
+    const began = performance.now()
+    await service.start(dying)
+    assert.ok(performance.now() - began < 10_000, 'The replica has waited for the transaction of its dead machine.')
   })
   await service.through('a follower that was 10 MB behind', async () => {
     const behind = await follower()
@@ -153,4 +180,5 @@ export const playStory = async (nats: Nats, postgres: Postgres, secret: string, 
   await service.start('n1')
   await service.through('a restore', () => Promise.all(['n2', 'n3'].map((id) => postgres.renew(id).then(() => service.start(id)))))
   await killEach(service.running.values())
+  for (const line of [toNats, toPostgres]) line.close()
 }

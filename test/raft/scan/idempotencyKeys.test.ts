@@ -513,7 +513,7 @@ describe('the table of keys', () => {
     const { start, run } = scanCluster({ version: 9 })
     const slow = { stateMachine: sum, heartbeatMs: 5_000, electionTimeoutMs: { min: 20_000, max: 40_000 } }
     const announcing: Create = ({ network, ...rest }) =>
-      thisRelease({ ...rest, network: (message$, user) => network(message$, { ...user, run: () => ({ ...user.run!(), version }) }) })
+      thisRelease({ ...rest, network: (message$, user) => network(message$, { ...user!, run: () => ({ ...user!.run!(), version }) }) })
     const [server] = [0, 1, 2].map((i) => start(i, slow, i === 2 ? announcing : thisRelease) as ScanServer<number, unknown>)
     const calls = [0, 1].map(() => (run(3_600_000), seen(server!.propose(1, { idempotencyKey: 'a' }))))
     run(1_000)

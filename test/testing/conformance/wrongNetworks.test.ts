@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import {
+  concatMap,
   delay,
   filter,
   identity,
@@ -8,6 +9,8 @@ import {
   merge,
   mergeMap,
   type MonoTypeOperatorFunction,
+  of,
+  type SchedulerLike,
   Subject,
   take,
   takeWhile,
@@ -29,14 +32,14 @@ interface Parts {
 }
 
 /** The network promises as little as it may, so only the rules for all networks can catch it. */
-const failureWith = (parts: () => Parts) => {
+const failureWith = (parts: (scheduler: SchedulerLike) => Parts) => {
   const make = () => {
     const scheduler = new VirtualScheduler()
     const wire$ = new Subject<Received>()
     const join =
       (id: string): Network =>
       (message$, user) => {
-        const { sending = identity, isFor = ({ to }: Message) => to === id, receive = (event: Received) => event } = parts()
+        const { sending = identity, isFor = ({ to }: Message) => to === id, receive = (event: Received) => event } = parts(scheduler)
         const post = (message: Message) =>
           wire$.next({ _tag: 'Received', message, incarnation: user!.incarnation, run: user!.run?.() ?? null })
         return merge(
@@ -76,7 +79,7 @@ const cachingIncarnations = (keyOf: (message: Message) => string) => (): Parts =
   }
 }
 
-const mistakes: ReadonlyArray<[does: string, says: string, parts: () => Parts]> = [
+const mistakes: ReadonlyArray<[does: string, says: string, parts: (scheduler: SchedulerLike) => Parts]> = [
   ['sends bytes as JSON', 'is not valid any more', changing((message) => JSON.parse(JSON.stringify(message)) as object)],
   [
     'sends bytes as text',
@@ -109,6 +112,11 @@ const mistakes: ReadonlyArray<[does: string, says: string, parts: () => Parts]> 
   ['delivers to all other servers', '`to` of a message', () => ({ isFor: ({ from }, id) => from !== id })],
   ['echoes to the sender', '`to` of a message', () => ({ isFor: ({ from, to }, id) => from === id || to === id })],
   ['is blocked by a server that is not there', 'between each two of n1, n2 never', () => ({ sending: takeWhile(({ to }) => to !== 'n4') })],
+  [
+    'awaits each message',
+    'send those that wait together',
+    (scheduler) => ({ sending: concatMap((one) => of(one).pipe(delay(20, scheduler))) }),
+  ],
   ['stops when its buffer is full', 'between each two of n1, n2 never', () => ({ sending: take(500) })],
   [
     'says that a running server has ended',
@@ -118,7 +126,7 @@ const mistakes: ReadonlyArray<[does: string, says: string, parts: () => Parts]> 
   ['does not pass on the run', 'the run of a received message', () => ({ receive: (event) => ({ ...event, run: null }) })],
   [
     'changes the versions in a run',
-    'version must be 9',
+    'version must be 10',
     () => ({ receive: (event) => ({ ...event, run: { ...event.run!, version: 1 } }) }),
   ],
   ['gives all senders one incarnation', 'the incarnation of a received message', cachingIncarnations(() => 'all')],

@@ -3,20 +3,24 @@ import {
   concat,
   defer,
   EMPTY,
+  exhaustMap,
   finalize,
   ignoreElements,
+  interval,
   merge,
   mergeMap,
   type Observable,
   observeOn,
   Subject,
+  takeWhile,
   tap,
   throwError,
 } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Message } from '../../../../src/raft/messages.js'
 import { members } from '../../../../src/raft/state/configuration.js'
-import { messageOf } from '../../../../src/thrown.js'
+import { isCopy, type LastRun, lastRunOf } from '../../../../src/raft/state/runs.js'
+import { messageOf, unlessThrown } from '../../../../src/thrown.js'
 import { filterMap } from '../../../base/rx/hotInternals.js'
 import { encodeMessage } from '../../wire/message.js'
 import { Backlog } from '../backlog.js'
@@ -24,12 +28,15 @@ import { differingConstant } from '../constants.js'
 import { admit } from '../inbound.js'
 import { LostMessages } from '../lostMessages.js'
 import type { NetworkError, NetworkEvent, NetworkUser, Rejected } from '../network.js'
+import { refusalBy } from '../tcp/refusal.js'
 import { isDispensable, unsendable } from '../unsendable.js'
 import { Challenges } from './challenges.js'
 import { type Arrival, Inbox, type Sender } from './inbox.js'
 import type { EndpointSettings } from './options.js'
 import { Outbox } from './outbox.js'
-import { encodeParcel, type Envelope, type Parcel, parcelIn } from './parcel.js'
+import { encodeParcel, type Envelope, newestProtocol, type Parcel, parcelIn, unbundled } from './parcel.js'
+import { firstWaitMs, Missing } from './reassembly.js'
+import { Recent } from './recent.js'
 
 /** Each kind of trouble is reported once in this time, because it would repeat with every heartbeat. */
 const reportEveryMs = 10_000
@@ -50,6 +57,11 @@ export class Endpoint {
   private readonly lostMessages: LostMessages
   private readonly trouble$ = new Subject<Rejected>()
   private readonly reportedAt = new Map<Rejected['kind'], number>()
+  /** The protocol that each server has named last. A rollback lowers it. */
+  private readonly protocols = new Recent<number>()
+  private lastRuns: ReadonlyArray<LastRun> = []
+  /** When each run that is a copy was last told so. */
+  private readonly toldAt = new WeakMap<Sender, number>()
   /** The last envelope of each sender, since the pieces of a long message have none before its end. */
   private readonly heard = new WeakMap<Sender, { readonly envelope: Envelope; readonly backlog: Backlog }>()
 
@@ -59,11 +71,15 @@ export class Endpoint {
   ) {
     this.lostMessages = new LostMessages(settings.scheduler)
     this.challenges = new Challenges(settings.maxMessageBytes, (to, kind, content) => this.post(to, kind, content))
-    this.outbox = new Outbox(settings, (to, failure) => {
-      this.lostMessages.to(to)
-      if (failure !== undefined)
-        this.report(null, 'limit', `A message to ${to} is lost, because \`send\` failed: ${messageOf(failure.error)}`)
-    })
+    this.outbox = new Outbox(
+      settings,
+      (to) => this.hasNewestProtocol(to),
+      (to, failure) => {
+        this.lostMessages.to(to)
+        if (failure !== undefined)
+          this.report(null, 'limit', `A message to ${to} is lost, because \`send\` failed: ${messageOf(failure.error)}`)
+      },
+    )
   }
 
   /** The endpoint runs while this is subscribed to. Events come in a later turn, also if `send` delivers at once. */
@@ -74,12 +90,19 @@ export class Endpoint {
       defer(() => arrived$).pipe(catchError((error: unknown) => deaf(`has failed (${messageOf(error)})`))),
       deaf('has completed'),
     ).pipe(filterMap((bytes) => inbox.take(bytes)))
+    const unfinished$ = new Subject<void>()
     return merge(
+      unfinished$.pipe(exhaustMap(() => this.askForMissing(inbox))),
+      (this.user.lastRuns$ ?? EMPTY).pipe(
+        tap((lastRuns) => (this.lastRuns = lastRuns)),
+        ignoreElements(),
+      ),
       this.trouble$.pipe(observeOn(scheduler)),
       this.lostMessages.unreachable$,
       taken$.pipe(
         mergeMap((taken) => (taken._tag === 'Arrival' ? [taken] : this.report(taken.from, taken.kind, taken.reason))),
         observeOn(scheduler),
+        tap(({ parcel }) => parcel === null && unfinished$.next()),
         mergeMap((arrival) => this.eventsOf(arrival)),
       ),
       // Followers may have nothing to say to each other before an election, which must not wait for their proofs.
@@ -109,9 +132,21 @@ export class Endpoint {
 
   post(to: NodeId, kind: Envelope['kind'], content: Uint8Array): void {
     const { incarnation, run, constants = {} } = this.user
-    this.outbox.post(
-      to,
-      encodeParcel({ envelope: { kind, founding: this.founding, incarnation, run: run?.() ?? null, constants }, content }),
+    const envelope = { kind, founding: this.founding, incarnation, run: run?.() ?? null, constants, protocol: newestProtocol }
+    this.outbox.post(to, encodeParcel({ envelope, content }))
+  }
+
+  private hasNewestProtocol(id: NodeId): boolean {
+    return (this.protocols.get(id) ?? 1) >= newestProtocol
+  }
+
+  /** Completes when no parcel lacks pieces. */
+  private askForMissing(inbox: Inbox): Observable<never> {
+    return interval(firstWaitMs, this.settings.scheduler).pipe(
+      takeWhile(() => inbox.isWaiting),
+      mergeMap(() => inbox.missing()),
+      tap(([{ id }, missing]) => this.hasNewestProtocol(id) && this.post(id, 'Missing', Buffer.from(JSON.stringify(missing)))),
+      ignoreElements(),
     )
   }
 
@@ -130,9 +165,13 @@ export class Endpoint {
     const { id: from } = sender
     const last = this.heard.get(sender)
     if (bytes === null) return last?.backlog.partArrived(length) === true ? this.runHeard(from, last.envelope, { isArriving: true }) : []
-    const parcel = parcelIn(bytes)
+    return unbundled(bytes).flatMap((one) => this.take(sender, parcelIn(one)))
+  }
+
+  private take(sender: Sender, parcel: Parcel | null): ReadonlyArray<NetworkEvent> {
     if (parcel === null)
-      return this.report(from, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
+      return this.report(sender.id, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
+    this.protocols.set(sender.id, parcel.envelope.protocol ?? 1)
     return this.challenges.take(sender, parcel).flatMap((proved) => this.hear(sender, proved))
   }
 
@@ -145,13 +184,37 @@ export class Endpoint {
     const backlog = this.heard.get(sender)?.backlog ?? new Backlog(scheduler)
     this.heard.set(sender, { envelope, backlog })
     if (envelope.kind !== 'Message') {
-      this.letter$.next({ from, ...parcel })
+      this.read({ from, ...parcel })
       return this.runHeard(from, envelope)
     }
     if (!this.isOfFounding(envelope)) return []
+    this.tellIfCopy(sender, envelope)
     const event = admit(content, { from, to: id, incarnation: envelope.incarnation, run: envelope.run })
     if (event._tag === 'Rejected') return this.report(from, event.kind, event.reason)
     return backlog.messageArrived(event.message, content.length) ? [...this.runHeard(from, envelope, { isArriving: true }), event] : [event]
+  }
+
+  private read(letter: Letter): void {
+    const { from, envelope } = letter
+    const text = (): string => Buffer.from(letter.content).toString()
+    if (envelope.kind === 'Missing') {
+      const missing = unlessThrown((): unknown => JSON.parse(text()))
+      if (Missing.is(missing)) this.outbox.resend(from, missing)
+    } else if (envelope.kind !== 'Copy') this.letter$.next(letter)
+    else if (text() === this.user.run?.().nonce) {
+      const { kind, reason } = refusalBy(from, 'copy', this.settings.id, 'refuses this server')
+      this.report(from, kind, reason)
+    }
+  }
+
+  /** Raft ignores a copy in silence, and only the copy's own operator can mend it. */
+  private tellIfCopy(sender: Sender, { incarnation, run }: Envelope): void {
+    const last = lastRunOf(this.lastRuns, sender.id, incarnation)
+    if (run === null || last === null || !isCopy(run, last) || !this.hasNewestProtocol(sender.id)) return
+    const now = this.settings.scheduler.now()
+    if (now - (this.toldAt.get(sender) ?? -Infinity) < reportEveryMs) return
+    this.toldAt.set(sender, now)
+    this.post(sender.id, 'Copy', Buffer.from(run.nonce))
   }
 
   private isOfFounding({ founding }: Envelope): boolean {

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Rejected } from '../network.js'
 import type { EndpointSettings } from './options.js'
 import { maxLateness, type Piece, pieceIn } from './piece.js'
-import { Reassembly } from './reassembly.js'
+import { type Missing, Reassembly } from './reassembly.js'
 import { Recent } from './recent.js'
 import { Seal } from './seal.js'
 
@@ -34,15 +34,15 @@ export interface Arrival {
 /** Opens and joins the pieces that arrive. It takes none twice, so recorded heartbeats cannot stand in for a leader. */
 export class Inbox {
   private readonly senders = new Recent<Sender>()
-  private readonly reassembly: Reassembly
+  private readonly reassembly: Reassembly<Sender>
 
   constructor(private readonly settings: EndpointSettings) {
-    this.reassembly = new Reassembly(unfinishedMessages * settings.maxMessageBytes)
+    this.reassembly = new Reassembly<Sender>(unfinishedMessages * settings.maxMessageBytes)
   }
 
   /** Null for what is ignored. It keeps no reference to `bytes`, and nothing of a sender without the secret. */
   take(bytes: unknown): Arrival | Rejected | null {
-    const { id, cluster, secrets } = this.settings
+    const { id, cluster, secrets, scheduler } = this.settings
     if (!isBytes(bytes)) return rejected('frame', `\`arrived$\` must emit a Uint8Array, not ${shown(bytes)}.`)
     const piece = pieceIn(bytes)
     if (piece === null) return rejected('frame', 'Bytes have arrived that no server has sent. Pass on the bytes of each `send` unchanged.')
@@ -55,11 +55,23 @@ export class Inbox {
     if (body === null) return unproved(piece, 'they have another secret, or were changed on their way')
     const sender = known ?? { id: piece.from, seal, seen: new Float64Array(windowSize).fill(-1), newest: 0 }
     const slot = piece.number % windowSize
-    if (piece.number <= sender.seen[slot]! || piece.number < sender.newest - maxLateness) return null
-    sender.seen[slot] = piece.number
+    const mayBeTaken = piece.number <= sender.seen[slot]! || piece.number < sender.newest - maxLateness
+    // A piece that was sent again is old, but surely new if its parcel lacks it.
+    if (mayBeTaken && !this.reassembly.lacks(sender, piece)) return null
+    sender.seen[slot] = Math.max(sender.seen[slot]!, piece.number)
     sender.newest = Math.max(sender.newest, piece.number)
     this.senders.set(link, sender)
-    return { _tag: 'Arrival', sender, parcel: this.reassembly.add(sender, piece, body), length: piece.count * body.length }
+    return { _tag: 'Arrival', sender, parcel: this.reassembly.add(sender, piece, body, scheduler.now()), length: piece.count * body.length }
+  }
+
+  /** True while a parcel lacks pieces. */
+  get isWaiting(): boolean {
+    return this.reassembly.heldBytes > 0
+  }
+
+  /** The pieces for which their senders should be asked now. Call it often while the inbox waits. */
+  missing(): ReadonlyArray<readonly [Sender, Missing]> {
+    return this.reassembly.review(this.settings.scheduler.now())
   }
 }
 

@@ -17,7 +17,7 @@ export const nonceBytes = 16
 const placeBytes = 16
 /** The numbers of a run rise by at least this much in each second. */
 export const numbersPerSecond = 1_000_000
-/** A piece counts as lost once a piece of its link has arrived whose number is higher by this much. */
+/** No parcel begins with a piece once one of its link has arrived whose number is higher by this much. */
 export const maxLateness = 5 * numbersPerSecond
 
 /** The way from one run of a server to another server. */

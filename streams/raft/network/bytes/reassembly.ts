@@ -1,22 +1,54 @@
-import { joined, maxLateness, type Place } from './piece.js'
+import * as t from 'io-ts'
+import { joined, type Place } from './piece.js'
+
+/*
+ * An entry of the log cannot be split, so Raft could only send all pieces of a long message again, and would lose one
+ * of them again. So the receiver asks for the missing ones:
+ *
+ *   sender     --0-1-2-3-----------1------
+ *   receiver   ---0---2-3--Missing--1-----
+ */
+
+/** The most pieces of one request. A burst that has overrun a buffer must not come again as a whole. */
+const maxAsked = 128
+
+/** A request for pieces of the parcel whose first piece has the number `first`. */
+export const Missing = t.type({ first: t.number, indexes: t.readonlyArray(t.refinement(t.number, (n) => Number.isInteger(n) && n >= 0)) })
+export type Missing = t.TypeOf<typeof Missing>
+
+/** What reassembly knows of the run that sends a parcel. */
+interface Link {
+  /** The highest number of its pieces. */
+  readonly newest: number
+}
 
 /** A parcel of which pieces are missing. */
-interface Unfinished {
-  readonly link: object
+interface Unfinished<L> {
+  readonly link: L
   readonly first: number
   readonly count: number
   readonly bodies: Map<number, Uint8Array>
   bytes: number
+  /** When its last piece came. */
+  grownAt: number
+  /** The time from then until the next request. It doubles, because the round trip is unknown. */
+  waitMs: number
 }
 
 /** The most parcels that are unfinished at a time. */
 export const maxUnfinished = 64
+/** A parcel is given up if none of its pieces has come for this time. That is longer than a `send` may take. */
+export const givenUpAfterMs = 12_000
+/** A piece that is overtaken may still come within this time. */
+export const firstWaitMs = 10
+/** Pieces that no later one has overtaken may not have left yet, so they are asked for only after this time. */
+const tailWaitMs = 300
 /** The memory that a piece takes beside its bytes. */
 const overheadBytes = 200
 
 /** Joins pieces, which may come in any order. It holds at most `maxBytes`, and gives up the oldest parcel first. */
-export class Reassembly {
-  private unfinished: Unfinished[] = []
+export class Reassembly<L extends Link> {
+  private unfinished: Unfinished<L>[] = []
   private bytes = 0
 
   constructor(private readonly maxBytes: number) {}
@@ -25,17 +57,25 @@ export class Reassembly {
     return this.bytes
   }
 
-  /** Returns the parcel that this piece completes, or null. No number of a link may come twice. */
-  add(link: object, { number, index, count }: Place, body: Uint8Array): Uint8Array | null {
-    const first = number - index
-    for (const late of this.unfinished) if (late.link === link && late.first < first - maxLateness) this.drop(late)
+  /** True if an unfinished parcel waits for this piece. */
+  lacks(link: L, place: Place): boolean {
+    return this.find(link, place)?.bodies.has(place.index) === false
+  }
+
+  /** Returns the parcel that this piece completes, or null. */
+  add(link: L, place: Place, body: Uint8Array, now: number): Uint8Array | null {
+    const { number, index, count } = place
     if (count === 1) return body
-    let parcel = this.unfinished.find((one) => one.link === link && one.first === first && one.count === count)
-    if (parcel === undefined) this.unfinished.push((parcel = { link, first, count, bodies: new Map(), bytes: 0 }))
-    parcel.bodies.set(index, body)
+    let parcel = this.find(link, place)
+    if (parcel === undefined)
+      this.unfinished.push((parcel = { link, first: number - index, count, bodies: new Map(), bytes: 0, grownAt: now, waitMs: 0 }))
+    const { bodies } = parcel
+    if (bodies.has(index)) return null
+    bodies.set(index, body)
+    parcel.grownAt = now
+    parcel.waitMs = firstWaitMs
     parcel.bytes += body.length + overheadBytes
     this.bytes += body.length + overheadBytes
-    const { bodies } = parcel
     if (bodies.size === count) {
       this.drop(parcel)
       return joined(Array.from({ length: count }, (_, i) => bodies.get(i)!))
@@ -44,8 +84,32 @@ export class Reassembly {
     return null
   }
 
-  private drop(parcel: Unfinished): void {
+  /** Gives up the parcels that have not grown, and returns the requests that are due. */
+  review(now: number): ReadonlyArray<readonly [L, Missing]> {
+    for (const parcel of this.unfinished) if (now - parcel.grownAt >= givenUpAfterMs) this.drop(parcel)
+    return this.unfinished.flatMap((parcel) => {
+      const quietMs = now - parcel.grownAt
+      if (quietMs < parcel.waitMs) return []
+      parcel.waitMs = 2 * quietMs
+      const indexes = missingIn(parcel, quietMs >= tailWaitMs ? Infinity : parcel.link.newest)
+      return indexes.length === 0 ? [] : [[parcel.link, { first: parcel.first, indexes }] as const]
+    })
+  }
+
+  private find(link: L, { number, index, count }: Place): Unfinished<L> | undefined {
+    return this.unfinished.find((one) => one.link === link && one.first === number - index && one.count === count)
+  }
+
+  private drop(parcel: Unfinished<L>): void {
     this.unfinished = this.unfinished.filter((other) => other !== parcel)
     this.bytes -= parcel.bytes
   }
+}
+
+/** The first missing pieces whose numbers are below `end`. */
+const missingIn = ({ first, count, bodies }: Unfinished<unknown>, end: number): ReadonlyArray<number> => {
+  const indexes: number[] = []
+  for (let index = 0; index < Math.min(count, end - first) && indexes.length < maxAsked; index++)
+    if (!bodies.has(index)) indexes.push(index)
+  return indexes
 }

@@ -56,10 +56,10 @@ export const kindOf = (code: RefusalCode): Rejected['kind'] =>
   code === 'frame' || code === 'message' || code === 'copy' || code === 'limit' ? code : 'handshake'
 
 /** The server `peer` has refused `id`, and this is what to do about it. */
-export const refusalBy = (peer: NodeId, code: RefusalCode | null, id: NodeId): Rejected => {
+export const refusalBy = (peer: NodeId, code: RefusalCode | null, id: NodeId, how = 'hung up'): Rejected => {
   // The copy is `id`, not the peer.
   const kind = code === null ? 'frame' : code === 'copy' ? 'handshake' : kindOf(code)
-  return { _tag: 'Rejected', from: peer, kind, reason: `${peer} hung up: ${advice(code, id, peer)}` }
+  return { _tag: 'Rejected', from: peer, kind, reason: `${peer} ${how}: ${advice(code, id, peer)}` }
 }
 
 /** The advice if two servers called `id` have, or had, the same data directory. */

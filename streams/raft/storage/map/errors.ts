@@ -38,4 +38,9 @@ export const takenOver = (name: string): StorageError => ({
   message: `The database ${name} no longer has the run of this server: another process has opened it, or it was emptied or restored. Run one process on each database. To empty one, also set its run to ''.`,
 })
 
+export const changedBytes = (name: string): StorageError => ({
+  _tag: 'Corrupt',
+  message: `The database ${name} gives back other bytes than it was given. Keep the values as bytes, such as in a BLOB or a bytea, and not as text. Then empty the database, and set its run to ''.`,
+})
+
 export const wrongIdentity = (message: string): StorageError => ({ _tag: 'WrongIdentity', message })

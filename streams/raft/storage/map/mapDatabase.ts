@@ -15,12 +15,16 @@ import {
   of,
   type SchedulerLike,
   take,
+  takeUntil,
+  timer,
 } from 'rxjs'
 import { having } from '../../../../src/options/checks.js'
 import type { Configuration } from '../../../../src/raft/state/configuration.js'
 import { type Awaitable, awaited } from '../../../base/rx/awaited.js'
+import { warn } from '../../../base/warn.js'
 import type { RecordWrite } from '../records/records.js'
 import { recordsStorage } from '../records/recordsStorage.js'
+import { givingUp } from '../runningStorage.js'
 import type { Storage } from '../storage.js'
 import { failingAs, unreadable, unwritten } from './errors.js'
 import { MapRecords } from './mapRecords.js'
@@ -29,6 +33,12 @@ import { withShortPieces } from './shortPieces.js'
 
 /** A server that writes nothing notices a later run after this time. A single voter would go on to answer reads. */
 const checkEveryMs = 1_000
+
+/** A closing server waits this long for its write in flight, and again for the map's `close`. */
+export const closingMs = 5_000
+
+/** An `open` may wait for its database without a limit, but not in silence. */
+const slowOpenMs = { first: 10_000, every: 60_000 }
 
 /** Decides whether a server may have the map, and emits the records that a new map begins with. */
 export type Admit = (records: MapRecords, isNew: boolean) => Observable<ReadonlyArray<RecordWrite>>
@@ -45,7 +55,7 @@ export class MapDatabase {
   ) {}
 
   /** A new map begins with `configuration`. */
-  storage(configuration: Configuration, admit: Admit): Storage {
+  storage(configuration: Configuration, admit: Admit, onSlowOpen = warn): Storage {
     const { name } = this
     const taken = (records: MapRecords): Observable<MapRecords> =>
       records.look().pipe(
@@ -55,12 +65,15 @@ export class MapDatabase {
     const storage = recordsStorage({
       name,
       configuration,
-      records$: defer(() => concat(this.closed$, this.connection$)).pipe(concatMap(taken)),
+      records$: defer(() => concat(this.closed$, this.connect(onSlowOpen))).pipe(concatMap(taken)),
       closed: () => this.closed$,
       unreadable: unreadable(name),
       unwritten: unwritten(name),
     })
-    return { open: () => from(storage.open()).pipe(map((open) => ({ ...open, snapshots: withShortPieces(open.snapshots) }))) }
+    const giveUp = takeUntil(timer(closingMs, this.scheduler))
+    return {
+      open: () => from(storage.open()).pipe(map((open) => ({ ...open, snapshots: withShortPieces(open.snapshots), [givingUp]: giveUp }))),
+    }
   }
 
   private watch(records: MapRecords): Observable<never> {
@@ -68,16 +81,22 @@ export class MapDatabase {
   }
 
   /** A map that opens after its server has left is closed too. */
-  private readonly connection$ = new Observable<MapRecords>((subscriber) => {
-    const opened = (rows: OrderedMap): void => {
-      const records = new MapRecords(rows, this.name)
-      subscriber.add(() => this.close(records))
-      subscriber.next(records)
-    }
-    awaited(this.open)
-      .pipe(take(1), concatMap(checkedMap), failingAs(unreadable(this.name)))
-      .subscribe({ next: opened, error: (error: unknown) => subscriber.error(error) })
-  })
+  private connect(onSlowOpen: (warning: string) => void): Observable<MapRecords> {
+    const { name, scheduler } = this
+    return new Observable((subscriber) => {
+      const warning = timer(slowOpenMs.first, slowOpenMs.every, scheduler).subscribe(() => onSlowOpen(stillOpening(name)))
+      subscriber.add(warning)
+      const opened = (rows: OrderedMap): void => {
+        warning.unsubscribe()
+        const records = new MapRecords(rows, name, scheduler)
+        subscriber.add(() => this.close(records))
+        subscriber.next(records)
+      }
+      awaited(this.open)
+        .pipe(take(1), concatMap(checkedMap), failingAs(unreadable(name)))
+        .subscribe({ next: opened, error: (error: unknown) => subscriber.error(error) })
+    })
+  }
 
   /** All that was acknowledged is durable, so an error of closing loses nothing. */
   private close(records: MapRecords): void {
@@ -88,10 +107,14 @@ export class MapDatabase {
       .pipe(
         ignoreElements(),
         catchError(() => EMPTY),
+        takeUntil(timer(closingMs, this.scheduler)),
       )
       .subscribe(closed$)
   }
 }
+
+const stillOpening = (name: string): string =>
+  `The database ${name} has not opened yet, so this server does not start. Check that it runs, and that no transaction of a former process locks it.`
 
 const checkedMap = (rows: OrderedMap): Observable<OrderedMap> => {
   having('read', 'commit', 'close')('the result of open', rows)

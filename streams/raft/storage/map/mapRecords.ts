@@ -1,5 +1,22 @@
 import * as t from 'io-ts'
-import { concat, concatMap, defer, EMPTY, from, ignoreElements, last, map, type Observable, of, tap, toArray } from 'rxjs'
+import {
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  from,
+  ignoreElements,
+  interval,
+  last,
+  map,
+  type Observable,
+  of,
+  race,
+  type SchedulerLike,
+  skip,
+  tap,
+  toArray,
+} from 'rxjs'
 import { isBytes, isObject, shown } from '../../../../src/options/kind.js'
 import { byCodeUnit } from '../../../../src/raft/ids.js'
 import { type Awaitable, awaited } from '../../../base/rx/awaited.js'
@@ -11,13 +28,21 @@ import { drawnName } from '../records/recordsStorage.js'
 import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
 import { batchOf, keyInMap, rangeInMap } from './batch.js'
-import { failingAs, takenOver, unreadable, unwritten } from './errors.js'
+import { changedBytes, failingAs, takenOver, unreadable, unwritten } from './errors.js'
 import type { KeyRange, MapRow, OrderedMap } from './orderedMap.js'
 
 /*
  * A database's lock can end while its process lives. So nothing rests on a lock: each opening draws a run, and a batch
  * counts only while the map has the run of its writer. The record `run` repeats that text, for the next opening.
  */
+
+/** A call that takes so long hangs, as on a connection that is half open. Only a new connection ends that. */
+export const callLimitSeconds = 120
+
+/** The record `run` needs no number of a write. These bytes are no UTF-8, so a map that keeps text changes them. */
+const noText = 0xff_80
+/** Its header, and a run as JSON. Damage keeps that length, and a conversion does not. */
+const runRecordBytes = 12 + 34
 
 /** The records in a user's map, for one run. */
 export class MapRecords implements Records {
@@ -32,6 +57,7 @@ export class MapRecords implements Records {
   constructor(
     private readonly rows: OrderedMap,
     private readonly name: string,
+    private readonly scheduler: SchedulerLike,
   ) {}
 
   /** Emits true if no server has written to the map. It changes nothing, so a wrong server disturbs no right one. */
@@ -40,6 +66,7 @@ export class MapRecords implements Records {
       concatMap(([record, state]) => {
         if (record === undefined && state === undefined) return of(true)
         const run = unsealJson('run', record, t.string)
+        if (run === null && isBytes(record) && record.length !== runRecordBytes) return refuse(changedBytes(this.name))
         if (run === null || state === undefined) return refuse(damagedIn(this.name)(run === null ? 'its run' : 'its state'))
         this.expectedRun = run.value
         return of(false)
@@ -53,7 +80,7 @@ export class MapRecords implements Records {
    */
   take(first: ReadonlyArray<RecordWrite>): Observable<never> {
     return defer(() => {
-      this.waiting = [putJson('run', 0, this.run), ...first]
+      this.waiting = [putJson('run', noText, this.run), ...first]
       return this.expectedRun === '' ? EMPTY : this.change([])
     })
   }
@@ -62,7 +89,11 @@ export class MapRecords implements Records {
   checkRun(): Observable<never> {
     if (this.expectedRun !== this.run) return EMPTY
     return this.record('run').pipe(
-      concatMap((record) => (unsealJson('run', record, t.string)?.value === this.run ? EMPTY : refuse(takenOver(this.name)))),
+      concatMap((record) => {
+        const run = unsealJson('run', record, t.string)?.value
+        if (run === this.run) return EMPTY
+        return refuse(record !== undefined && run === undefined ? changedBytes(this.name) : takenOver(this.name))
+      }),
     )
   }
 
@@ -90,7 +121,10 @@ export class MapRecords implements Records {
         }),
       )
     }
-    return defer(() => this.inTurn(commit)).pipe(ignoreElements())
+    // The first batch is read back, so that a map which changes bytes acknowledges no write.
+    return defer(() => concat(this.inTurn(commit), this.expectedRun === this.run ? EMPTY : defer(() => this.checkRun()))).pipe(
+      ignoreElements(),
+    )
   }
 
   /** Calls that have not begun never do. */
@@ -109,8 +143,16 @@ export class MapRecords implements Records {
 
   private call<A, B>(act: () => Awaitable<A>, failure: (name: string) => (error: unknown) => StorageError, check: (result: A) => B) {
     if (this.isClosed) return refuse(failure(this.name)('it is closed'))
-    return awaited(act).pipe(last(), map(check), failingAs(failure(this.name)))
+    return race(awaited(act).pipe(last()), this.hung$).pipe(map(check), failingAs(failure(this.name)))
   }
+
+  /** It counts seconds, so that a process which was paused does not blame its map. */
+  private readonly hung$ = defer(() => interval(1_000, this.scheduler)).pipe(
+    skip(callLimitSeconds - 1),
+    map((): never => {
+      throw new Error(`it has not answered for ${callLimitSeconds} s`)
+    }),
+  )
 }
 
 const isCommitted = (result: unknown): boolean => {

@@ -3,7 +3,7 @@ import type { Awaitable } from '../../../base/rx/awaited.js'
 /**
  * A place for bytes in the order of their keys, such as a table of a database. Keys have at most 64 of the characters
  * `a-z0-9`, which the usual collations order alike. Beside its rows, the map keeps one text, its run, which is `''` at
- * first. The library makes one call at a time, and an error of a call stops the server.
+ * first. The library makes one call at a time. A call that fails, or that takes two minutes, stops the server.
  */
 export interface OrderedMap {
   /** Returns the rows of a range, in any order. */

@@ -9,7 +9,7 @@ import type { Records, RecordWrite } from '../records/records.js'
 import { refuse } from '../refuse.js'
 import type { OpenStorage, Storage, StorageError } from '../storage.js'
 import { wrongIdentity } from './errors.js'
-import type { MapDatabase } from './mapDatabase.js'
+import type { Admit, MapDatabase } from './mapDatabase.js'
 
 /* The map of a replica that bootstraps or joins its cluster by itself. It has the record `replica`. */
 
@@ -39,21 +39,25 @@ export const replicaIn = (records: Records, name: string): Observable<Replica | 
   )
 
 /** The log and the founding of a replica. A new map begins without members, and the map of any other is refused. */
-export const replicaMap = (database: MapDatabase, names: ReplicaNames): { storage: Storage; record: ClusterRecordStorage } => {
+export const replicaMap = (
+  database: MapDatabase,
+  names: ReplicaNames,
+  onSlowOpen?: (warning: string) => void,
+): { storage: Storage; record: ClusterRecordStorage } => {
   const { name } = database
   let opened: Records
-  const storage = database.storage(noMembers, (records, isNew) => {
+  const admit: Admit = (records, isNew) => {
     opened = records
     if (isNew) return of(replicaRecord(names, noCluster))
     return replicaIn(records, name).pipe(
       concatMap((found) => (found?.id === names.id && found.cluster === names.cluster ? of([]) : refuse(ofAnother(name, found, names)))),
     )
-  })
+  }
   const record: ClusterRecordStorage = {
     read: () => replicaIn(opened, name).pipe(map((found) => found!.record)),
     write: (next) => opened.change(replicaRecord(names, next)),
   }
-  return { storage, record }
+  return { storage: database.storage(noMembers, admit, onSlowOpen), record }
 }
 
 /**

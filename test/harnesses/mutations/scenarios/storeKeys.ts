@@ -21,7 +21,7 @@ export const bank = slice({
 
 const once = { idempotencyKey: 'a' }
 
-/** A member that no leader has heard counts as one of the last release. Returns the endings before and after it came. */
+/** A member that no leader has heard counts as one of the last release. Returns the endings of some calls. */
 const duringUpgrade = (seed: number): string => {
   const cluster = storeCluster({ bank }, {}, seed)
   const members = ids.map((id, i) => ({ id: nodeId(id), incarnation: String(i).padStart(32, '0') as Incarnation }))
@@ -40,7 +40,7 @@ const duringUpgrade = (seed: number): string => {
   return [...before, pay(once), pay(once), cluster.store('n3').getState().bank.cents].join()
 }
 
-/** A replica is cut off with a call, whose client repeats it elsewhere. The replica returns when the key has expired. */
+/** A replica is cut off with a call, whose client repeats it elsewhere. It returns when the key has expired. */
 const straggler = (seed: number, waitsBehindBatch: boolean): string => {
   const cluster = storeCluster({ bank }, { idempotencyKeys: { keepMs: 5_000 } }, seed)
   cluster.startAll()

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { EMPTY, from, NEVER, of, Subject, throwError, timer } from 'rxjs'
+import { EMPTY, from, map, NEVER, of, Subject, throwError, timer } from 'rxjs'
 import { type Incarnation, logIndex, messageSeq, nodeId, term } from '../../../../src/raft/ids.js'
 import { votersOnly } from '../../../../src/raft/state/configuration.js'
 import {
@@ -12,10 +12,12 @@ import {
   VirtualScheduler,
 } from '../../../../streams/index.js'
 import { networkOver, type NetworkOverOptions } from '../../../../streams/node.js'
-import { maxQueued, sendTimeoutMs } from '../../../../streams/raft/network/bytes/outbox.js'
+import { maxQueued, maxWaitMs, sendTimeoutMs } from '../../../../streams/raft/network/bytes/outbox.js'
 import { encodeParcel, parcelIn } from '../../../../streams/raft/network/bytes/parcel.js'
-import { numbersPerSecond } from '../../../../streams/raft/network/bytes/piece.js'
-import { maxUnfinished, Reassembly } from '../../../../streams/raft/network/bytes/reassembly.js'
+import { givenUpAfterMs, maxUnfinished, Reassembly } from '../../../../streams/raft/network/bytes/reassembly.js'
+import { pieceIn } from '../../../../streams/raft/network/bytes/piece.js'
+import { maxKept, Splitter } from '../../../../streams/raft/network/bytes/splitter.js'
+import { encodeMessage } from '../../../../streams/raft/wire/message.js'
 import { networkConformance } from '../../../../streams/testing.js'
 import { numbered } from '../../../../streams/testing/conformance/everyMessage.js'
 import { now } from '../../server/cluster.js'
@@ -103,6 +105,51 @@ describe('a long message', () => {
     expect([received(), receiver.errors]).toEqual([[long(5_000, 2)], []])
   })
 
+  it.each([
+    ['in its middle', (index: number) => index === 2],
+    ['at its end', (index: number) => index === 5],
+    ['in a long burst', (index: number) => index > 100 && index < 6_000],
+  ])('is whole although pieces are lost %s, which alone are sent again', (where, isLost) => {
+    const { broker, send, sent, pass, received } = pair()
+    const message = long(where.includes('burst') ? 6_000_000 : 5_000)
+    const [pieces, lost] = [new Set<string>(), [] as number[]]
+    broker.carry = (bytes, to) => {
+      const { index, number } = pieceIn(bytes)!
+      if (to === 'n2' && !pieces.has(`${number}`) && pieces.add(`${number}`) && isLost(index)) lost.push(index)
+      else broker.wire$.next(bytes)
+    }
+    send(message)
+    pass(2_000)
+    expect(
+      received()
+        .map(encodeMessage)
+        .map((bytes) => Buffer.compare(bytes, encodeMessage(message))),
+    ).toEqual([0])
+    expect(sent.filter(({ to }) => to === 'n2')).toHaveLength(pieces.size + lost.length)
+  })
+
+  it('is heard once, although its pieces are played again after one was sent again', () => {
+    const { broker, send, sent, pass, deliver, received } = pair()
+    broker.carry = (bytes) => sent.length !== 2 && broker.wire$.next(bytes)
+    send(long(5_000))
+    pass(100)
+    deliver(...sent.map(({ bytes }) => bytes))
+    expect(received()).toEqual([long(5_000)])
+  })
+
+  it('is kept by its sender only within a bound', () => {
+    const scheduler = new VirtualScheduler()
+    const splitter = new Splitter({ ...new Broker(scheduler).join('n1').settings, cluster: 'c' })
+    const firstOf = (bytes: number) => pieceIn(splitter.split(n2, new Uint8Array(bytes)).pieceAt(0))!.number
+    const countKept = (firsts: ReadonlyArray<number>) => firsts.filter((first) => splitter.kept(n2, first)).length
+    expect(countKept(Array.from({ length: 200 }, () => firstOf(100_000)))).toBe(maxKept.parcels)
+    const large = Array.from({ length: 5 }, () => firstOf(maxKept.bytes / 2))
+    expect([countKept(large), splitter.kept(n3, large.at(-1)!)]).toEqual([2, undefined])
+    scheduler.runUntil(givenUpAfterMs)
+    firstOf(1)
+    expect(countKept(large)).toBe(0)
+  })
+
   it('gives signs of life while it arrives', () => {
     const { piecesOf, deliver, receiver, pass } = pair()
     const reply: Message = {
@@ -132,24 +179,24 @@ describe('a long message', () => {
 })
 
 describe('unfinished messages have a bound', () => {
-  const link = {}
+  const link = { newest: 0 }
   it('in bytes and in number', () => {
     const [small, large] = [new Reassembly(10_000), new Reassembly(1e9)]
     for (let i = 0; i < 1_000; i++)
-      for (const one of [small, large]) one.add(link, { number: 2 * i, index: 0, count: 2 }, new Uint8Array(800))
+      for (const one of [small, large]) one.add(link, { number: 2 * i, index: 0, count: 2 }, new Uint8Array(800), 0)
     expect([small.heldBytes, large.heldBytes]).toEqual([10_000, maxUnfinished * 1_000])
   })
 
   it('also for one that never ends', () => {
     const reassembly = new Reassembly(10_000)
-    for (let i = 0; i < 1_000; i++) reassembly.add(link, { number: i, index: i, count: 2 ** 32 - 1 }, new Uint8Array(0))
+    for (let i = 0; i < 1_000; i++) reassembly.add(link, { number: i, index: i, count: 2 ** 32 - 1 }, new Uint8Array(0), 0)
     expect(reassembly.heldBytes).toBeLessThanOrEqual(10_000)
   })
 
   it('and in time', () => {
     const reassembly = new Reassembly(10_000)
-    reassembly.add(link, { number: 0, index: 0, count: 2 }, new Uint8Array(800))
-    reassembly.add(link, { number: 6 * numbersPerSecond, index: 0, count: 1 }, new Uint8Array(1))
+    reassembly.add(link, { number: 0, index: 0, count: 2 }, new Uint8Array(800), 0)
+    reassembly.review(givenUpAfterMs)
     expect(reassembly.heldBytes).toBe(0)
   })
 })
@@ -187,12 +234,65 @@ describe('send', () => {
   })
 
   it('has a bounded queue and a time limit', () => {
-    const { broker, send, sent, sender, pass } = pair()
+    const { broker, send, sent, sender, pass, reasons } = pair()
     broker.carry = () => (sent.length === 1 ? NEVER : EMPTY)
     send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
     expect([sent.length, sender.events]).toEqual([1, [{ _tag: 'Unreachable', peer: n2 }]])
-    pass(sendTimeoutMs)
-    expect(sent).toHaveLength(maxQueued.parcels)
+    pass(sendTimeoutMs(1_000))
+    expect([sent.length, reasons(sender)]).toEqual([1, [expect.stringContaining('has not ended within 30')]])
+    send(numbered(n1, n2, 0))
+    expect(sent).toHaveLength(2)
+  })
+
+  it('keeps the bound of its queue', () => {
+    const { broker, scheduler, send, sent, pass, received } = pair()
+    broker.carry = (bytes) => (broker.wire$.next(bytes), sent.length === 1 ? timer(100, scheduler) : EMPTY)
+    send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    pass(100)
+    expect(received()).toHaveLength(1 + maxQueued.parcels)
+  })
+
+  describe('that is awaited', () => {
+    /** n1 has heard n2, whose envelopes `edit` changes. */
+    const awaited = (edit = (text: string) => text) => {
+      const both = pair({ secret: undefined, insecure: true, maxBytes: 2_000 }, { secret: undefined, insecure: true })
+      const { broker, scheduler, receiver, sent, pass } = both
+      broker.carry = (bytes, to) =>
+        to === 'n1'
+          ? broker.wire$.next(Buffer.from(edit(Buffer.from(bytes).toString('latin1')), 'latin1'))
+          : timer(100, scheduler).pipe(map(() => broker.wire$.next(bytes)))
+      receiver.message$.next(numbered(n2, n1, 1))
+      pass()
+      sent.length = 0
+      return both
+    }
+    const ofLastRelease = (text: string) => text.replace('"protocol"', '"unneeded"')
+    const five = [1, 2, 3, 4, 5].map((i) => numbered(n1, n2, i))
+
+    it.each([
+      ['this release', undefined, 2],
+      ['the last release, also after a rollback', ofLastRelease, 5],
+    ])('carries the waiting messages together, if their receiver reads that: %s', (_, edit, pieces) => {
+      const { send, sent, pass, received } = awaited(edit)
+      send(...five)
+      pass(1_000)
+      expect([sent.length, received()]).toEqual([pieces, five])
+    })
+
+    it('drops a message that has waited too long, and says so', () => {
+      const { send, pass, received, sender } = awaited(ofLastRelease)
+      send(...Array.from({ length: 100 }, (_, i) => numbered(n1, n2, i)))
+      pass(10_000)
+      expect(received()).toHaveLength(1 + maxWaitMs / 100)
+      expect(sender.events).toContainEqual({ _tag: 'Unreachable', peer: n2 })
+    })
+
+    it('drops neither a long message that has begun, nor those behind it', () => {
+      const { send, pass, received } = awaited()
+      send(long(200_000), ...five)
+      pass(20_000)
+      expect(received()).toEqual([long(200_000), ...five])
+    })
   })
 })
 

@@ -11,7 +11,7 @@ import { range } from '../../../../streams/testing/conformance/storageScenarios.
 import { bytesOf, done, opened, perform, store } from '../../../../streams/testing/conformance/use.js'
 import { hardState, persist, snapshotBytes } from '../../../../streams/testing/conformance/values.js'
 import { pointer, writeHistoryAfter } from '../../../../streams/testing/conformance/writeHistory.js'
-import { failureOf } from '../../../testing/conformance/mistakes.js'
+import { failureOf, firstFailureOf } from '../../../testing/conformance/mistakes.js'
 import { MemoryMap } from './memoryMap.js'
 
 const cluster = ['n1', 'n2', 'n3']
@@ -40,6 +40,15 @@ describe('a map whose calls take time', () => {
 describe('the suite finds a map that', () => {
   const failure = (sentence: string, changed: Parameters<typeof promises>[1]) =>
     failureOf((it) => storageConformance(it, promises(true, changed)), sentence)
+
+  it('keeps its values as text, and names that', async () => {
+    const asText = (database: MemoryMap, rows: OrderedMap): OrderedMap => ({
+      ...rows,
+      commit: (batch) =>
+        database.commit({ ...batch, put: batch.put.map(({ key, value }) => ({ key, value: Buffer.from(Buffer.from(value).toString()) })) }),
+    })
+    expect(await firstFailureOf((it) => storageConformance(it, promises(true, asText)))).toContain('gives back other bytes')
+  })
 
   it('does not check the run', async () => {
     const blind = (database: MemoryMap, rows: OrderedMap): OrderedMap => ({
