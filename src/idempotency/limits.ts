@@ -42,4 +42,4 @@ export const keyLimitsOf = ({ keepMs, maxBytes }: KeyOptions, defaults: Pick<Key
 })
 
 /** A leader logs the time this often while there are keys, so a change of the leader loses no more of it. */
-export const tickMsOf = ({ keepMs }: KeyLimits): number => Math.ceil(keepMs / 10)
+export const tickMsOf = ({ keepMs }: KeyLimits): number => Math.min(60_000, Math.ceil(keepMs / 10))

@@ -2,10 +2,13 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { firstValueFrom, lastValueFrom, toArray } from 'rxjs'
+import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs'
 import { z } from 'zod'
 import { directorySink, openArchive, openStore, type ReplicaOptions, restoreReplica } from '../../streams/node.js'
+import { contentsIn } from '../../streams/open/backup/format.js'
+import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { slice, table } from '../../streams/store.js'
+import { internalsOfStore } from '../../streams/store/internals.js'
 import { writeFiles } from '../raft/storage/directoryText.js'
 import { MemoryMap } from '../raft/storage/map/memoryMap.js'
 
@@ -80,3 +83,17 @@ it('the archive of 916c1d61 is whole, and gives its commands and its last state'
   const { state } = await archive.stateAt({ latest: true })
   expect([...state.passes.keys()]).toEqual(['a', 'b', 'c'])
 })
+
+it('a moment of its archive after the upgrade names the new cluster version, although its base has the former one', async () => {
+  const sink = directorySink(join(root, 'archive'))
+  const versionAtEnd = async () => {
+    const backup = Buffer.concat(await (await openArchive(sink)).backup({ latest: true }).toArray())
+    return contentsIn(inMemory(backup)).clusterVersion
+  }
+  const before = await versionAtEnd()
+  const store = await openStore({ id: 'n1', peers: 'local', data: join(root, 'n1'), slices: { passes }, archive: { sink }, log: null })
+  await firstValueFrom(internalsOfStore(store).replica$.pipe(filter(({ logFormat }) => logFormat === 7)))
+  await store.dispatch(passes.given(['d', null]), { idempotencyKey: 'd' })
+  await store.close()
+  expect([before, await versionAtEnd()]).toEqual([9, 10])
+}, 60_000)

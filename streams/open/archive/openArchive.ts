@@ -3,6 +3,8 @@ import { distinct, type Observable, type SchedulerLike, Subject } from 'rxjs'
 import { optional, scheduler as checkScheduler, text } from '../../../src/options/checks.js'
 import { known } from '../../../src/options/given.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
+import { lastingKeysVersion } from '../../../src/raft/state/version.js'
+import { supports } from '../../../src/values/formats.js'
 import { ArchiveError, type ArchiveMoment } from '../../../src/store/archive/archiveError.js'
 import { type ArchiveHistory, type Inventory, summarize, takeInventories } from '../../../src/store/archive/ranges.js'
 import type { State } from '../../../src/values/state.js'
@@ -116,7 +118,8 @@ export const archiveOf = (access: SinkAccess, inventory: Inventory): Archive<Sta
     new ArchiveReader(inventory, { ...access, signal }, (index) => progress$.next(index))
   const makeBackup = async ({ cluster, clusterVersion, replica, timeMs, ...last }: Reached): Promise<BackupSource> => ({
     cluster,
-    clusterVersion,
+    // That is the version of the base, and the cluster may have been upgraded since.
+    clusterVersion: supports(replica, 'keys') ? Math.max(clusterVersion ?? 1, lastingKeysVersion) : clusterVersion,
     history: inventory.history,
     now: timeMs,
     base: { index: logIndex(last.index), term: term(last.term) },

@@ -81,7 +81,7 @@ const histories: Readonly<Record<string, (cluster: ClusterByHand) => Promise<voi
       match(n1.whyNotReady()!, /only voter .* no answer of n2 and n3/)
       start(n2)
       ok(await cluster.until(() => isReady(n1), 3_000))
-      equal([stateOf(n1), versionOf(n1.server!.log.base.configuration)], [' a', 9])
+      equal([stateOf(n1), versionOf(n1.server!.log.base.configuration)], [' a', 10])
       terms.push(n1.server!.currentTerm)
     }
     ok(

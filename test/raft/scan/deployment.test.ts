@@ -52,7 +52,7 @@ describe('an upgrade from cluster version 5', () => {
     const { log } = disks[0]!.stored()
     const commands = [...log].flatMap(({ kind, command }, i) => (kind === 'command' && i > 0 ? { command, index: logIndex(i + 1) } : []))
     const seen = commands.map(({ command, index }) => `${versionOf(log.configurationAt(index))} ${lacksOutcome(command)}`)
-    expect([...new Set(seen)]).toEqual(['9 false'])
+    expect([...new Set(seen)]).toEqual(['10 false'])
   })
 
   it('gives servers that differ the state of the leader, and says so', () => {

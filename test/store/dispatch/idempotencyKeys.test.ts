@@ -221,6 +221,13 @@ describe('the table of keys', () => {
     expect([replicaOf('n1').keys.at, once('n2', bank.paid(1), 'a')]).toMatchObject([at, { answer: 2 }])
   })
 
+  it('lets a long keepMs pass, although no leader stays for a tenth of it', () => {
+    const { once, run, leader, followers, replicaOf } = keyed({ ...slow, idempotencyKeys: { keepMs: 2 * hour } })
+    once('n1', bank.paid(1), 'a')
+    for (let i = 0; i < 15; i++) (run(10.5 * minute), record(leader().raft.transferLeadership(followers()[0]!.id)))
+    expect(countOf(replicaOf('n1').keys)).toBe(0)
+  })
+
   it('refuses new keys while all are young, then drops the oldest, and says each once', () => {
     const { once, run, warnings, store, replicaOf } = keyed({ ...slow, idempotencyKeys: { maxBytes: 2_000 } })
     const endings = Array.from({ length: 60 }, (_, i) => once('n1', bank.paid(1), `key ${i}`))

@@ -1,8 +1,9 @@
-import { keyLimitsFor, keyOfUser } from '../../../../src/store/log/keys.js'
+import { defaultKeyLimits } from '../../../../src/idempotency/limits.js'
+import { keyOfUser } from '../../../../src/store/log/keys.js'
 import { isShort } from '../../../../src/idempotency/table.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
 import { isBuiltInProblem } from '../../../../src/store/format/problems.js'
-import type { DispatchEnding } from '../../../store/dispatch/dispatch.js'
+import type { DispatchEnding, DispatchOptions } from '../../../store/dispatch/dispatch.js'
 import type { AnyApp } from '../application.js'
 import type { Run } from '../runtime/process.js'
 import { commandText, cut } from '../story.js'
@@ -24,24 +25,33 @@ interface KeyedRun {
 export class KeyCheck {
   /** The runs of each key in a history, the newest last. A key runs again after its time. */
   private readonly runs = new Map<History, Map<string, ReadonlyArray<KeyedRun>>>()
-  /** The time of the first call with each key. */
-  private readonly calledAt = new Map<string, number>()
+  /** The time of the first call with each key, and the different requests that have had it. */
+  private readonly calls = new Map<string, { readonly firstAt: number; readonly requests: Set<string> }>()
   private readonly keepMs: number
 
   constructor(
     private readonly histories: ReadonlyArray<History>,
-    { idempotencyKeys = {} }: AnyApp,
+    { idempotencyKeys, previous }: AnyApp,
     private readonly run: Run,
   ) {
-    this.keepMs = keyLimitsFor(idempotencyKeys, null).keepMs
+    const releases = [idempotencyKeys, ...(previous === undefined ? [] : [previous.idempotencyKeys])]
+    this.keepMs = Math.min(...releases.map((given) => given?.keepMs ?? defaultKeyLimits.keepMs))
   }
 
-  /** Returns the check of an end that names an entry. That gives the history which has the first command, or null. */
-  dispatched(command: StoreCommand, user: string | undefined, idempotencyKey: string): (end: Acknowledged) => History | null {
+  /** Returns the check of the call's end. That gives the history which has the first command, or null. */
+  dispatched(
+    command: StoreCommand,
+    idempotencyKey: string,
+    { user, fingerprint }: DispatchOptions,
+  ): (end: DispatchEnding) => History | null {
     const key = keyOfUser(idempotencyKey, user)
     const firstHistory = this.histories.length - 1
-    this.calledAt.getOrInsert(key, this.run.time.now)
+    const { requests } = this.calls.getOrInsert(key, { firstAt: this.run.time.now, requests: new Set() })
+    requests.add(fingerprint ?? canonical([command.type, command.payload]))
     return (end) => {
+      if (end._tag === 'DifferentCommand' && requests.size === 1)
+        this.fail(command, user, 'ended as DifferentCommand, and no other has had its key.')
+      if (!('index' in end)) return null
       const history = this.histories.slice(firstHistory).findLast((one) => this.runsAt(one, key, end.index).some((run) => endsAs(end, run)))
       if (history !== undefined) return history
       const first = this.runsAt(this.histories.at(-1)!, key, end.index).at(-1)
@@ -62,7 +72,7 @@ export class KeyCheck {
     // The clocks of the leaders drift, so only half of the time counts.
     if (last !== undefined && this.run.time.now - last.notBefore < this.keepMs / 2)
       this.fail(command!, command!.user, `has run with the idempotency key of entry ${last.change.index}.`)
-    const notBefore = last === undefined ? this.calledAt.get(key)! : last.notBefore + this.keepMs / 2
+    const notBefore = last === undefined ? this.calls.get(key)!.firstAt : last.notBefore + this.keepMs / 2
     this.tableOf(history).set(key, [...runs, { change, history, notBefore }])
   }
 
