@@ -68,10 +68,10 @@ describe.each([
   }
 
   it('may be repeated, and then applies at a leader with other code', async () => {
-    const { deploy, call } = olderCluster()
+    const { deploy, call, values } = olderCluster()
     await expect(call()).rejects.toMatchObject({ name: 'ReducerError', mayBeApplied: false, mayRepeat: true })
     deploy({ stateMachine })
-    expect(await call()).toMatchObject({ _tag: 'Applied', result: 2 })
+    expect([await call(), values()]).toMatchObject([{ _tag: 'Applied', result: undefined }, [2, 2, 2]])
   })
 })
 

@@ -197,7 +197,7 @@ describe('a repeat', () => {
     run(100)
     expect(now(other)).toEqual({ _tag: 'DifferentCommand' })
     await expect(other.outcome()).rejects.toThrow(IdempotencyError)
-    await expect(other.result()).rejects.toMatchObject({ mayBeApplied: true, message: expect.stringContaining('has run') })
+    await expect(other.result()).rejects.toMatchObject({ mayBeApplied: false, message: expect.stringContaining('has run') })
   })
 
   it('at the head of a batch does not let the commands behind it be sent twice', () => {

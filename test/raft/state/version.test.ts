@@ -56,7 +56,7 @@ describe('an entry of a kind that this build does not know', () => {
         invariant: 'every committed entry is known',
         index: 2,
         message:
-          'every committed entry is known\nEntry 2 has kind 7, which this build does not know: run a version of rxraft that knows cluster version 10' +
+          'every committed entry is known\nEntry 2 has kind 7, which this build does not know: run a version of rxraft that knows cluster version 11' +
           ' or newer. Nothing is lost: this server goes on from here.',
       }),
     )
@@ -70,10 +70,10 @@ describe('an entry of a kind that this build does not know', () => {
 
 describe('a configuration of a later cluster version', () => {
   it('stops the server when it is committed, and names that version', () => {
-    const raised = configurationEntry(term(1), { ...votersOnly([n1, n2, n3]), version: 10 })
+    const raised = configurationEntry(term(1), { ...votersOnly([n1, n2, n3]), version: 11 })
     const server = after(follower({ T: 1 }), received(appendEntries({ term: 1, entries: [raised] })), persisted(1))
     expect(() => on(server, received(appendEntries({ term: 1, seq: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 1 })))).toThrow(
-      'Entry 1 belongs to a cluster of version 10, which this build does not know: run a version of rxraft that knows cluster version 10',
+      'Entry 1 belongs to a cluster of version 11, which this build does not know: run a version of rxraft that knows cluster version 11',
     )
   })
 })

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { slice } from '../../../../streams/store.js'
+import { answer, slice } from '../../../../streams/store.js'
 import { ids, storeCluster } from '../../../store/cluster.js'
 import type { Scenario } from './scenario.js'
 
@@ -8,7 +8,9 @@ const releaseOf = (initial: Record<string, number>) => ({
     name: 'shop',
     initial,
     reducers: (reducer) => ({
-      removed: reducer(t.string, (all, key) => void Reflect.deleteProperty(all, key)),
+      removed: reducer(t.string, (all, key) =>
+        answer(undefined, Object.fromEntries(Object.entries(all).filter(([other]) => other !== key))),
+      ),
       reset: reducer(() => ({ sum: 0 })),
     }),
   }),

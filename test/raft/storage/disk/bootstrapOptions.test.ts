@@ -23,7 +23,7 @@ it.each([
   [
     'one that no entry can hold',
     cluster(120, 253),
-    'configuration: takes 77584 bytes, and 65536 are allowed: take fewer members, or shorter host names',
+    'configuration: takes 77585 bytes, and 65536 are allowed: take fewer members, or shorter host names',
   ],
 ])('bootstrap refuses a configuration that is %s', (_, configuration, message) => {
   expect(() => bootstrap(temporaryDirectory(), { id: 'n1', clusterId: 'test', configuration })).toThrow(
