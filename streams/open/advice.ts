@@ -20,7 +20,10 @@ const inCode = 'set the option `heal`, or remove and add it with `changeMembersh
 export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode): Rejected | null => {
   if (isOfFounding.test(rejected.reason) || (heals && ofLostDisk.test(rejected.reason))) return null
   const reason = rejected.reason
-    .replace(ofCopy, 'If that is lost, start it with an empty directory.')
+    .replace(
+      ofCopy,
+      'If that is lost, start it with an empty directory. But if it serves, it may have new writes: see docs/lost-data.md#two-histories.',
+    )
     .replace(ofLostDisk, `If its former directory is lost, ${readmit}.`)
   return { ...rejected, reason }
 }

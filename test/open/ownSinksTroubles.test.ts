@@ -66,12 +66,15 @@ describe('a map that hangs', () => {
     expect(now(server.stopped$)).toMatchObject({ message: expect.stringContaining('it has not answered for 120 s') })
   })
 
-  it('does not keep `close()` from ending', async () => {
-    const { server, pass } = await hanging()
+  it('does not keep `close()` from ending, and leaves no timer', async () => {
+    const { server, servers, scheduler, pass } = await hanging()
     let isClosed = false
     void server.close().then(() => (isClosed = true))
     await pass(20_000, () => isClosed)
     expect(isClosed).toBe(true)
+    for (const other of servers.values()) other.kill()
+    await pass(10_000)
+    expect(scheduler.step()).toBe(false)
   })
 })
 

@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import { Incarnation, LogIndex, NodeId, Term } from '../ids.js'
 import { Address } from '../state/address.js'
 import { isCopy, type LastRun, lastRunOf, Run } from '../state/runs.js'
-import { WithStarts } from '../state/termStarts.js'
+import { TermStarts } from '../state/termStarts.js'
 
 /*
  * Not in the paper. Replicas that bootstrap and heal their own cluster exchange their statuses, beside Raft and
@@ -72,7 +72,7 @@ const Facts = t.type({
 const Stall = t.partial({ whyNoCommits: t.string })
 
 /** Only from a leader: where the last terms began, up to `committed`. 0.9.0 leaves them out. */
-const History = WithStarts
+const History = t.partial({ starts: TermStarts })
 
 /** Only from a founder at which `rxraft found` has run: the `clusterId` of the founding that it has permitted. */
 const Permission = t.partial({ permitted: t.string })

@@ -83,11 +83,12 @@ export const everyNetwork: NetworkTests = {
     const timeOf = async (burst: number, limitMs = Infinity): Promise<number> => {
       const began = use.now()
       for (let i = 0; i < burst; i++) n1.send(n2.id, ++last)
+      // The last one may be lost. It is repeated ever more seldom, or the repeats would fill a slow link.
       let looks = 0
       await use.until(
         'The last message of a burst',
         () => n2.numbersFrom(n1.id).includes(last) || use.now() - began > limitMs,
-        () => ++looks % 10 === 0 && n1.send(n2.id, last),
+        () => ++looks >= 8 && Number.isInteger(Math.log2(looks)) && n1.send(n2.id, last),
       )
       return use.now() - began
     }

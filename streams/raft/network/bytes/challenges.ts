@@ -31,6 +31,10 @@ export class Challenges {
     this.post(to, 'Challenge', new Uint8Array(0))
   }
 
+  isProved(sender: Sender): boolean {
+    return this.proved.has(sender)
+  }
+
   /** Returns the parcels of this sender that may be heard now. */
   take(sender: Sender, parcel: Parcel): ReadonlyArray<Parcel> {
     const { kind } = parcel.envelope

@@ -7,6 +7,7 @@ import {
   finalize,
   ignoreElements,
   interval,
+  map,
   merge,
   mergeMap,
   type Observable,
@@ -21,7 +22,6 @@ import type { Message } from '../../../../src/raft/messages.js'
 import { members } from '../../../../src/raft/state/configuration.js'
 import { isCopy, type LastRun, lastRunOf } from '../../../../src/raft/state/runs.js'
 import { messageOf, unlessThrown } from '../../../../src/thrown.js'
-import { filterMap } from '../../../base/rx/hotInternals.js'
 import { encodeMessage } from '../../wire/message.js'
 import { Backlog } from '../backlog.js'
 import { differingConstant } from '../constants.js'
@@ -71,15 +71,11 @@ export class Endpoint {
   ) {
     this.lostMessages = new LostMessages(settings.scheduler)
     this.challenges = new Challenges(settings.maxMessageBytes, (to, kind, content) => this.post(to, kind, content))
-    this.outbox = new Outbox(
-      settings,
-      (to) => this.hasNewestProtocol(to),
-      (to, failure) => {
-        this.lostMessages.to(to)
-        if (failure !== undefined)
-          this.report(null, 'limit', `A message to ${to} is lost, because \`send\` failed: ${messageOf(failure.error)}`)
-      },
-    )
+    this.outbox = new Outbox(settings, {
+      hasNewestProtocol: (id) => this.hasNewestProtocol(id),
+      failed: (to, error) => this.report(null, 'limit', `Bytes for ${to} are lost, because \`send\` failed: ${messageOf(error)}`),
+      lost: (to) => this.lostMessages.to(to),
+    })
   }
 
   /** The endpoint runs while this is subscribed to. Events come in a later turn, also if `send` delivers at once. */
@@ -89,18 +85,20 @@ export class Endpoint {
     const taken$ = concat(
       defer(() => arrived$).pipe(catchError((error: unknown) => deaf(`has failed (${messageOf(error)})`))),
       deaf('has completed'),
-    ).pipe(filterMap((bytes) => inbox.take(bytes)))
+    ).pipe(
+      map((bytes) => inbox.take(bytes)),
+      mergeMap((taken) => ('_tag' in taken ? this.report(taken.from, taken.kind, taken.reason) : taken)),
+    )
     const unfinished$ = new Subject<void>()
+    const released$ = unfinished$.pipe(exhaustMap(() => this.whileWaiting(inbox)))
     return merge(
-      unfinished$.pipe(exhaustMap(() => this.askForMissing(inbox))),
       (this.user.lastRuns$ ?? EMPTY).pipe(
         tap((lastRuns) => (this.lastRuns = lastRuns)),
         ignoreElements(),
       ),
       this.trouble$.pipe(observeOn(scheduler)),
       this.lostMessages.unreachable$,
-      taken$.pipe(
-        mergeMap((taken) => (taken._tag === 'Arrival' ? [taken] : this.report(taken.from, taken.kind, taken.reason))),
+      merge(released$, taken$).pipe(
         observeOn(scheduler),
         tap(({ parcel }) => parcel === null && unfinished$.next()),
         mergeMap((arrival) => this.eventsOf(arrival)),
@@ -140,13 +138,15 @@ export class Endpoint {
     return (this.protocols.get(id) ?? 1) >= newestProtocol
   }
 
-  /** Completes when no parcel lacks pieces. */
-  private askForMissing(inbox: Inbox): Observable<never> {
+  /** Asks for missing pieces, and emits the parcels that wait for those no longer. Completes when none lacks any. */
+  private whileWaiting(inbox: Inbox): Observable<Arrival> {
     return interval(firstWaitMs, this.settings.scheduler).pipe(
       takeWhile(() => inbox.isWaiting),
-      mergeMap(() => inbox.missing()),
-      tap(([{ id }, missing]) => this.hasNewestProtocol(id) && this.post(id, 'Missing', Buffer.from(JSON.stringify(missing)))),
-      ignoreElements(),
+      mergeMap(() => {
+        for (const [{ id }, missing] of inbox.missing())
+          if (this.hasNewestProtocol(id)) this.post(id, 'Missing', Buffer.from(JSON.stringify(missing)))
+        return inbox.release()
+      }),
     )
   }
 
@@ -171,8 +171,12 @@ export class Endpoint {
   private take(sender: Sender, parcel: Parcel | null): ReadonlyArray<NetworkEvent> {
     if (parcel === null)
       return this.report(sender.id, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
-    this.protocols.set(sender.id, parcel.envelope.protocol ?? 1)
-    return this.challenges.take(sender, parcel).flatMap((proved) => this.hear(sender, proved))
+    const { protocol = 1 } = parcel.envelope
+    if (protocol < newestProtocol) this.protocols.set(sender.id, protocol)
+    const proved = this.challenges.take(sender, parcel)
+    // A recording of a former run must not raise it.
+    if (this.challenges.isProved(sender)) this.protocols.set(sender.id, protocol)
+    return proved.flatMap((one) => this.hear(sender, one))
   }
 
   private hear(sender: Sender, parcel: Parcel): ReadonlyArray<NetworkEvent> {
@@ -199,11 +203,12 @@ export class Endpoint {
     const text = (): string => Buffer.from(letter.content).toString()
     if (envelope.kind === 'Missing') {
       const missing = unlessThrown((): unknown => JSON.parse(text()))
-      if (Missing.is(missing)) this.outbox.resend(from, missing)
+      // A nudge overtakes the last pieces if they are lost, and so proves that.
+      if (Missing.is(missing) && (this.outbox.resend(from, missing) || missing.isStuck)) this.post(from, 'Nudge', new Uint8Array(0))
     } else if (envelope.kind !== 'Copy') this.letter$.next(letter)
     else if (text() === this.user.run?.().nonce) {
       const { kind, reason } = refusalBy(from, 'copy', this.settings.id, 'refuses this server')
-      this.report(from, kind, reason)
+      this.report(null, kind, reason)
     }
   }
 

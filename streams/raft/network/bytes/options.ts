@@ -15,7 +15,7 @@ export interface NetworkOverOptions {
   /**
    * Sends bytes to the server `to`. They may be lost, delayed, doubled or reordered. If it returns a promise or an
    * Observable, the next call for that server waits for it, and carries the messages that have come meanwhile. If it
-   * fails, or takes longer than three to ten seconds by the length of the bytes, its messages are lost.
+   * fails, or takes longer than three to ten seconds by the length of the bytes, those bytes count as lost.
    */
   readonly send: (to: string, bytes: Uint8Array) => unknown
   /**

@@ -1,9 +1,10 @@
-import { from, ignoreElements, Subscription, throwError, timeout } from 'rxjs'
+import { from, ignoreElements, Subscription, throwError, timeout, timer } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { isPending } from '../../../base/rx/awaited.js'
 import type { EndpointSettings } from './options.js'
 import { bundleOf, bundledLength } from './parcel.js'
 import type { Missing } from './reassembly.js'
+import { Recent } from './recent.js'
 import { type Split, Splitter } from './splitter.js'
 
 /** The most parcels that wait for one server, as on TCP. A single parcel may be larger. */
@@ -15,6 +16,12 @@ export const maxWaitMs = 3_000
 /** A `send` that has not ended by then has failed. A short piece has little time, because one that hangs holds up all. */
 export const sendTimeoutMs = (bytes: number): number => Math.min(3_000 + Math.floor(bytes / 64), 10_000)
 
+/** After this many pieces of long parcels in one turn, the next one waits a millisecond. A socket of UDP holds 90. */
+const maxBurst = 16
+
+/** A long parcel goes on after fewer failures in a row, because its receiver asks for those pieces again. */
+const maxFailures = 3
+
 /** The parcels for one server. It exists only while a `send` to that server is in progress. */
 interface Queue {
   readonly to: NodeId
@@ -25,8 +32,17 @@ interface Queue {
   begun: Split | null
   /** When a piece of a long parcel last left. The time behind such a parcel makes no other one too old. */
   movedAt: number
-  /** The pieces that the server has asked for again, by their numbers. They go first. */
-  readonly again: Map<number, () => Uint8Array>
+  /** The pieces that the server has asked for again. They go first. */
+  readonly again: Array<() => Uint8Array>
+}
+
+/** What the outbox asks and tells about the other servers. */
+export interface Peers {
+  /** True if it reads bundles, and asks for missing pieces. */
+  readonly hasNewestProtocol: (id: NodeId) => boolean
+  readonly failed: (to: NodeId, error: unknown) => void
+  /** A parcel for it is lost. */
+  readonly lost: (to: NodeId) => void
 }
 
 /**
@@ -39,13 +55,13 @@ interface Queue {
 export class Outbox {
   private readonly splitter: Splitter
   private readonly queues = new Map<NodeId, Queue>()
+  /** For each server, the calls of `send` that have failed since the last one that worked. */
+  private readonly failures = new Recent<number>()
   private readonly sending = new Subscription()
 
-  /** `lost` gets the error of `send`, or nothing if the queue has dropped a parcel. */
   constructor(
     private readonly settings: EndpointSettings,
-    private readonly readsBundles: (to: NodeId) => boolean,
-    private readonly lost: (to: NodeId, failure?: { readonly error: unknown }) => void,
+    private readonly peers: Peers,
   ) {
     this.splitter = new Splitter(settings)
   }
@@ -53,20 +69,18 @@ export class Outbox {
   post(to: NodeId, parcel: Uint8Array): void {
     this.withQueue(to, (queue) => {
       const { waiting } = queue
-      if (waiting.length >= maxQueued.parcels || (waiting.length > 0 && queue.bytes + parcel.length > maxQueued.bytes)) return this.lost(to)
+      if (waiting.length >= maxQueued.parcels || (waiting.length > 0 && queue.bytes + parcel.length > maxQueued.bytes))
+        return this.peers.lost(to)
       waiting.push({ parcel, postedAt: this.settings.scheduler.now() })
       queue.bytes += parcel.length
     })
   }
 
-  /** Sends pieces again, if their parcel is still kept. */
-  resend(to: NodeId, { first, indexes }: Missing): void {
-    const split = this.splitter.kept(to, first)
-    if (split === undefined) return
-    this.withQueue(to, ({ again }) => {
-      for (const index of indexes)
-        if (index < split.sent && again.size < maxQueued.parcels) again.set(first + index, () => split.pieceAt(index))
-    })
+  /** Sends the missing pieces again that are surely lost. False if there are none. */
+  resend(to: NodeId, missing: Missing): boolean {
+    const lost = this.splitter.lostAmong(to, missing)
+    this.withQueue(to, ({ again }) => void again.push(...lost.slice(0, maxQueued.parcels - again.length)))
+    return lost.length > 0
   }
 
   /** What still waits is lost. */
@@ -78,15 +92,17 @@ export class Outbox {
   private withQueue(to: NodeId, add: (queue: Queue) => void): void {
     const busy = this.queues.get(to)
     if (busy !== undefined) return add(busy)
-    const queue: Queue = { to, waiting: [], bytes: 0, begun: null, movedAt: -Infinity, again: new Map() }
+    const queue: Queue = { to, waiting: [], bytes: 0, begun: null, movedAt: -Infinity, again: [] }
     this.queues.set(to, queue)
     add(queue)
     this.drain(queue)
   }
 
-  /** Sends until the queue is empty, or until a `send` has to be awaited. */
+  /** Sends until the queue is empty, until a `send` has to be awaited, or until a burst is over. */
   private drain(queue: Queue): void {
-    while (!this.sending.closed) {
+    for (let burst = 0; !this.sending.closed;) {
+      const isOfLong = queue.again.length > 0 || queue.begun?.sent !== queue.begun?.count
+      if (isOfLong && ++burst > maxBurst) return this.sending.add(timer(1, this.settings.scheduler).subscribe(() => this.drain(queue)))
       const piece = this.nextPiece(queue)
       if (piece === null) break
       if (!this.send(queue, piece)) return
@@ -95,10 +111,7 @@ export class Outbox {
   }
 
   private nextPiece(queue: Queue): Uint8Array | null {
-    for (const [number, pieceOf] of queue.again) {
-      queue.again.delete(number)
-      return pieceOf()
-    }
+    if (queue.again.length > 0) return queue.again.shift()!()
     if (queue.begun?.sent === queue.begun?.count) queue.begun = this.nextSplit(queue)
     if (queue.begun === null) return null
     if (queue.begun.sent > 0) queue.movedAt = this.settings.scheduler.now()
@@ -111,40 +124,56 @@ export class Outbox {
     const oldest = this.settings.scheduler.now() - maxWaitMs
     if (waiting.length > 0 && waiting[0]!.postedAt < oldest && queue.movedAt < oldest) {
       take(queue, waiting.findLastIndex(({ postedAt }) => postedAt < oldest) + 1)
-      this.lost(to)
+      this.peers.lost(to)
     }
     if (waiting.length === 0) return null
-    const parcels = take(queue, waiting.length > 1 && this.readsBundles(to) ? countFitting(queue, this.splitter.roomFor(to)) : 1)
+    const parcels = take(queue, waiting.length > 1 && this.peers.hasNewestProtocol(to) ? countFitting(queue, this.splitter.roomFor(to)) : 1)
     return this.splitter.split(to, parcels.length === 1 ? parcels[0]! : bundleOf(parcels))
   }
 
   /** False if the call has not ended yet. It then goes on with the queue. */
   private send(queue: Queue, piece: Uint8Array): boolean {
     const { send, scheduler } = this.settings
-    const fail = (error: unknown): void => {
-      queue.begun = null
-      queue.again.clear()
-      this.lost(queue.to, { error })
-    }
-    // The receiver may transfer the bytes.
-    const limitMs = sendTimeoutMs(piece.length)
+    const { to } = queue
+    const failures = this.failures.get(to) ?? 0
+    // During an outage, no piece may delay the return for long. `send` may transfer the bytes, so they count before.
+    const limitMs = sendTimeoutMs(failures > 0 ? 0 : piece.length)
+    const complete = (): void => void (failures > 0 && this.failures.set(to, 0))
+    const fail = (error: unknown): void => this.fail(queue, error, failures + 1)
     let result: unknown
     try {
-      result = send(queue.to, piece)
+      result = send(to, piece)
     } catch (error) {
       fail(error)
+      return true
     }
-    if (!isPending(result)) return true
-    const late$ = throwError(() => new Error(`it has not ended within ${limitMs} ms`))
+    if (!isPending(result)) {
+      complete()
+      return true
+    }
+    const late$ = throwError(() => new TimedOut(`it has not ended within ${limitMs} ms`))
     const call = from(result)
       .pipe(ignoreElements(), timeout({ first: limitMs, with: () => late$, scheduler }))
-      .subscribe({ error: fail })
+      .subscribe({ error: fail, complete })
     if (call.closed) return true
     this.sending.add(call)
     call.add(() => this.drain(queue))
     return false
   }
+
+  private fail(queue: Queue, error: unknown, failures: number): void {
+    const { to, begun } = queue
+    this.failures.set(to, failures)
+    this.peers.failed(to, error)
+    const isPartOfLong = begun === null || begun.count > 1
+    if (isPartOfLong && failures < maxFailures && !(error instanceof TimedOut) && this.peers.hasNewestProtocol(to)) return
+    queue.begun = null
+    queue.again.length = 0
+    this.peers.lost(to)
+  }
 }
+
+class TimedOut extends Error {}
 
 const take = (queue: Queue, count: number): ReadonlyArray<Uint8Array> => {
   const parcels = queue.waiting.splice(0, count).map(({ parcel }) => parcel)

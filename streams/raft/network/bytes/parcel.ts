@@ -17,7 +17,7 @@ import { joined } from './piece.js'
 const Greeting = t.type({
   /**
    * The content is a message of Raft, the nonce of a challenge or of its proof, a step of a replica's probe, a request
-   * for missing pieces, or the nonce of the receiver's run, which the sender refuses as a copy.
+   * for missing pieces, or the nonce of the receiver's run, which the sender refuses as a copy. A nudge is empty.
    */
   kind: t.keyof({
     Message: null,
@@ -28,6 +28,7 @@ const Greeting = t.type({
     Probe: null,
     Answer: null,
     Missing: null,
+    Nudge: null,
     Copy: null,
   }),
   /** The `clusterId` of a replica's founding. It is empty under `createRaft`, and null between two foundings. */
@@ -37,7 +38,7 @@ const Greeting = t.type({
   constants: t.record(t.string, t.number),
 })
 
-/** From `protocol` 2 on, a server reads bundles, and the kinds `Missing` and `Copy`. 0.9.0 names none. */
+/** From `protocol` 2 on, a server reads bundles, and the kinds `Missing`, `Nudge` and `Copy`. 0.9.0 names none. */
 const Envelope = t.intersection([Greeting, t.partial({ protocol: t.number })])
 export const newestProtocol = 2
 

@@ -7,13 +7,23 @@ import { joined, type Place } from './piece.js'
  *
  *   sender     --0-1-2-3-----------1------
  *   receiver   ---0---2-3--Missing--1-----
+ *
+ * A piece may only wait in the buffer of a slow link. So the receiver names the newest piece that it has, and the sender
+ * repeats only what that one has overtaken (splitter.ts).
  */
 
 /** The most pieces of one request. A burst that has overrun a buffer must not come again as a whole. */
-const maxAsked = 128
+const maxAsked = 64
 
-/** A request for pieces of the parcel whose first piece has the number `first`. */
-export const Missing = t.type({ first: t.number, indexes: t.readonlyArray(t.refinement(t.number, (n) => Number.isInteger(n) && n >= 0)) })
+export const Missing = t.type({
+  /** The number of the parcel's first piece. */
+  first: t.number,
+  indexes: t.readonlyArray(t.refinement(t.number, (n) => Number.isInteger(n) && n >= 0)),
+  /** The highest number that has come from that sender. */
+  newest: t.number,
+  /** True if no piece of the parcel has come for a long time. */
+  isStuck: t.boolean,
+})
 export type Missing = t.TypeOf<typeof Missing>
 
 /** What reassembly knows of the run that sends a parcel. */
@@ -33,6 +43,8 @@ interface Unfinished<L> {
   grownAt: number
   /** The time from then until the next request. It doubles, because the round trip is unknown. */
   waitMs: number
+  /** The last request, by its first index. */
+  asked?: { readonly index: number; readonly at: number }
 }
 
 /** The most parcels that are unfinished at a time. */
@@ -41,8 +53,10 @@ export const maxUnfinished = 64
 export const givenUpAfterMs = 12_000
 /** A piece that is overtaken may still come within this time. */
 export const firstWaitMs = 10
-/** Pieces that no later one has overtaken may not have left yet, so they are asked for only after this time. */
-const tailWaitMs = 300
+/** The least time between two requests that begin with the same piece. */
+const repeatMs = 50
+/** After this time without a piece, the receiver asks also for those that no later one has overtaken. */
+const stuckMs = 300
 /** The memory that a piece takes beside its bytes. */
 const overheadBytes = 200
 
@@ -60,6 +74,11 @@ export class Reassembly<L extends Link> {
   /** True if an unfinished parcel waits for this piece. */
   lacks(link: L, place: Place): boolean {
     return this.find(link, place)?.bodies.has(place.index) === false
+  }
+
+  /** True if a parcel that began before this number is unfinished, and has grown since that time. */
+  growsBefore(link: L, number: number, since: number): boolean {
+    return this.unfinished.some((one) => one.link === link && one.first < number && one.grownAt > since)
   }
 
   /** Returns the parcel that this piece completes, or null. */
@@ -91,8 +110,13 @@ export class Reassembly<L extends Link> {
       const quietMs = now - parcel.grownAt
       if (quietMs < parcel.waitMs) return []
       parcel.waitMs = 2 * quietMs
-      const indexes = missingIn(parcel, quietMs >= tailWaitMs ? Infinity : parcel.link.newest)
-      return indexes.length === 0 ? [] : [[parcel.link, { first: parcel.first, indexes }] as const]
+      const { link, first, asked } = parcel
+      const isStuck = quietMs >= stuckMs
+      const indexes = missingIn(parcel, isStuck ? Infinity : link.newest)
+      const [index] = indexes
+      if (index === undefined || (index === asked?.index && now - asked.at < repeatMs)) return []
+      parcel.asked = { index, at: now }
+      return [[link, { first, indexes, newest: link.newest, isStuck }] as const]
     })
   }
 

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import type { EndpointSettings } from './options.js'
 import { headerLength, headerOf, linkBytes, nonceBytes, numbersPerSecond } from './piece.js'
-import { givenUpAfterMs, maxUnfinished } from './reassembly.js'
+import { givenUpAfterMs, maxUnfinished, type Missing } from './reassembly.js'
 import { Recent } from './recent.js'
 import { Seal, tagBytes } from './seal.js'
 
@@ -23,6 +23,8 @@ interface Kept {
   readonly to: NodeId
   readonly split: Split
   readonly bytes: number
+  /** For each piece that was sent again: the first number that was given out afterwards. */
+  readonly resent: Map<number, number>
   usedAt: number
 }
 
@@ -30,7 +32,7 @@ interface Kept {
 export class Splitter {
   private readonly nonce = randomBytes(nonceBytes)
   private readonly seals = new Recent<Seal>()
-  /** By the numbers of their first pieces, oldest first. */
+  /** By the numbers of their first pieces, the longest unused first. */
   private readonly long = new Map<number, Kept>()
   private keptBytes = 0
   private nextNumber = 0
@@ -52,7 +54,7 @@ export class Splitter {
       const number = first + index
       return seal.close(headerOf(seal.link, { number, index, count }), number, parcel.subarray(index * room, (index + 1) * room))
     }
-    const kept: Kept = { to, split: { count, sent: 0, pieceAt }, bytes: parcel.length, usedAt: scheduler.now() }
+    const kept: Kept = { to, split: { count, sent: 0, pieceAt }, bytes: parcel.length, resent: new Map(), usedAt: scheduler.now() }
     if (count > 1) {
       this.long.set(first, kept)
       this.keptBytes += kept.bytes
@@ -61,9 +63,19 @@ export class Splitter {
     return kept.split
   }
 
-  kept(to: NodeId, first: number): Split | undefined {
+  /**
+   * The missing pieces that are surely lost, because one that left later has arrived. Call it only to send them again.
+   * It returns none if their parcel is not kept any more.
+   */
+  lostAmong(to: NodeId, { first, indexes, newest }: Missing): ReadonlyArray<() => Uint8Array> {
     const kept = this.long.get(first)
-    return kept?.to === to ? kept.split : undefined
+    if (kept?.to !== to) return []
+    const { split, resent } = kept
+    this.long.delete(first)
+    this.long.set(first, kept)
+    const lost = [...new Set(indexes)].filter((index) => index < split.sent && newest >= (resent.get(index) ?? first + index))
+    for (const index of lost) resent.set(index, this.nextNumber)
+    return lost.map((index) => () => split.pieceAt(index))
   }
 
   private forgetOld(): void {

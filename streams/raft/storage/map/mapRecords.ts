@@ -1,19 +1,24 @@
 import * as t from 'io-ts'
 import {
+  BehaviorSubject,
   concat,
   concatMap,
+  concatWith,
   defer,
   EMPTY,
+  filter,
   from,
   ignoreElements,
   interval,
   last,
   map,
+  NEVER,
   type Observable,
   of,
   race,
   type SchedulerLike,
   skip,
+  takeUntil,
   tap,
   toArray,
 } from 'rxjs'
@@ -51,7 +56,7 @@ export class MapRecords implements Records {
   private expectedRun = ''
   /** The records that wait for the next batch. */
   private waiting: ReadonlyArray<RecordWrite> = []
-  private isClosed = false
+  private readonly isClosed$ = new BehaviorSubject(false)
   private readonly inTurn = serialQueues()()
 
   constructor(
@@ -129,7 +134,7 @@ export class MapRecords implements Records {
 
   /** Calls that have not begun never do. */
   close(): Observable<unknown> {
-    this.isClosed = true
+    this.isClosed$.next(true)
     return awaited(() => this.rows.close())
   }
 
@@ -142,7 +147,7 @@ export class MapRecords implements Records {
   }
 
   private call<A, B>(act: () => Awaitable<A>, failure: (name: string) => (error: unknown) => StorageError, check: (result: A) => B) {
-    if (this.isClosed) return refuse(failure(this.name)('it is closed'))
+    if (this.isClosed$.value) return refuse(failure(this.name)('it is closed'))
     return race(awaited(act).pipe(last()), this.hung$).pipe(map(check), failingAs(failure(this.name)))
   }
 
@@ -152,6 +157,9 @@ export class MapRecords implements Records {
     map((): never => {
       throw new Error(`it has not answered for ${callLimitSeconds} s`)
     }),
+    // A timer would keep the process of a closed server alive.
+    takeUntil(this.isClosed$.pipe(filter(Boolean))),
+    concatWith(NEVER),
   )
 }
 

@@ -100,8 +100,10 @@ describe('a long message', () => {
   })
 
   it('is lost alone with one of its pieces', () => {
-    const { piecesOf, deliver, received, receiver } = pair()
+    const { piecesOf, deliver, received, receiver, pass } = pair()
     deliver(...piecesOf(long(5_000, 1), long(5_000, 2)).toSpliced(2, 1))
+    expect(received()).toEqual([])
+    pass(160) // The second one has waited for the first.
     expect([received(), receiver.errors]).toEqual([[long(5_000, 2)], []])
   })
 
@@ -114,8 +116,8 @@ describe('a long message', () => {
     const message = long(where.includes('burst') ? 6_000_000 : 5_000)
     const [pieces, lost] = [new Set<string>(), [] as number[]]
     broker.carry = (bytes, to) => {
-      const { index, number } = pieceIn(bytes)!
-      if (to === 'n2' && !pieces.has(`${number}`) && pieces.add(`${number}`) && isLost(index)) lost.push(index)
+      const { index, number, count } = pieceIn(bytes)!
+      if (to === 'n2' && !pieces.has(`${number}`) && pieces.add(`${number}`) && count > 1 && isLost(index)) lost.push(index)
       else broker.wire$.next(bytes)
     }
     send(message)
@@ -140,11 +142,13 @@ describe('a long message', () => {
   it('is kept by its sender only within a bound', () => {
     const scheduler = new VirtualScheduler()
     const splitter = new Splitter({ ...new Broker(scheduler).join('n1').settings, cluster: 'c' })
-    const firstOf = (bytes: number) => pieceIn(splitter.split(n2, new Uint8Array(bytes)).pieceAt(0))!.number
-    const countKept = (firsts: ReadonlyArray<number>) => firsts.filter((first) => splitter.kept(n2, first)).length
+    const firstOf = (bytes: number) => pieceIn(Object.assign(splitter.split(n2, new Uint8Array(bytes)), { sent: 1 }).pieceAt(0))!.number
+    const isKept = (to: typeof n2) => (first: number) =>
+      splitter.lostAmong(to, { first, indexes: [0], newest: Infinity, isStuck: false }).length > 0
+    const countKept = (firsts: ReadonlyArray<number>) => firsts.filter(isKept(n2)).length
     expect(countKept(Array.from({ length: 200 }, () => firstOf(100_000)))).toBe(maxKept.parcels)
     const large = Array.from({ length: 5 }, () => firstOf(maxKept.bytes / 2))
-    expect([countKept(large), splitter.kept(n3, large.at(-1)!)]).toEqual([2, undefined])
+    expect([countKept(large), large.some(isKept(n3))]).toEqual([2, false])
     scheduler.runUntil(givenUpAfterMs)
     firstOf(1)
     expect(countKept(large)).toBe(0)
@@ -205,13 +209,23 @@ describe('send', () => {
   it.each([
     ['throws', () => JSON.parse('') as unknown],
     ['fails', () => throwError(() => new Error('Unexpected end of JSON input'))],
-  ])('costs one message if it %s, and is reported once', (_, fail) => {
-    const { broker, send, received, sender, sent, reasons } = pair()
-    broker.carry = (bytes) => ([2, 3].includes(sent.length) ? fail() : broker.wire$.next(bytes))
-    send(long(3_000, 1), long(3_000, 2), long(3_000, 3))
-    expect([received(), sender.errors]).toEqual([[long(3_000, 3)], []])
+  ])('costs one message if it %s three times in a row, and is reported once', (_, fail) => {
+    const { broker, send, received, sender, sent, reasons, pass } = pair()
+    broker.carry = (bytes) => ([2, 3, 4].includes(sent.length) ? fail() : broker.wire$.next(bytes))
+    send(long(5_000, 1), long(3_000, 2), long(3_000, 3))
+    pass(160)
+    expect([received(), sender.errors]).toEqual([[long(3_000, 2), long(3_000, 3)], []])
     expect(sender.events).toContainEqual({ _tag: 'Unreachable', peer: n2 })
-    expect(reasons(sender)).toEqual(['A message to n2 is lost, because `send` failed: Unexpected end of JSON input'])
+    expect(reasons(sender)).toEqual(['Bytes for n2 are lost, because `send` failed: Unexpected end of JSON input'])
+  })
+
+  it('costs no message if it fails for single pieces of a long one', () => {
+    const { broker, send, received, sender, sent, pass } = pair()
+    broker.carry = (bytes) => (sent.length % 10 === 1 ? (JSON.parse('') as unknown) : broker.wire$.next(bytes))
+    send(long(50_000))
+    pass(3_000)
+    expect(received()).toEqual([long(50_000)])
+    expect(sender.events).not.toContainEqual({ _tag: 'Unreachable', peer: n2 })
   })
 
   it('costs one message if its promise rejects', async () => {

@@ -153,3 +153,35 @@ describe.each([1, 20])('with 1 % of pieces lost, and %d ms each way,', (delayMs)
     expect(carried.bytes).toBeLessThan(20e6)
   })
 })
+
+it.each([
+  [1_250, 1 << 20, 4e6, 0],
+  [150, 1 << 16, 1e6, 0],
+  [2_500, 1 << 16, 4e6, 1],
+])('pieces that wait in the buffer of a slow link are not sent twice: %d bytes a ms, %d a piece', (bytesPerMs, maxBytes, length, lost) => {
+  const { scheduler, broker, leader, until, counts, pass } = clusterOn({ delayMs: 1 }, maxBytes, {
+    electionTimeoutMs: { min: 2_000, max: 4_000 },
+  })
+  pass(3_000)
+  const first = leader()!
+  const links = new Map(ids.map((id) => [id, { freeAt: 0, bytes: 0, pieces: 0 }]))
+  broker.carry = (bytes, to) => {
+    const link = links.get(to)!
+    link.bytes += bytes.length
+    link.freeAt = Math.max(link.freeAt, scheduler.now()) + bytes.length / bytesPerMs
+    const isLost = bytes.length === maxBytes && ++link.pieces === 2 && lost > 0
+    if (!isLost) scheduler.schedule(() => broker.wire$.next(bytes), link.freeAt - scheduler.now() + 1)
+  }
+  first.propose('x'.repeat(length)).catch(ignored)
+  expect(until(() => counts().join() === '1,1,1')).toBeLessThan((1.2 * length) / bytesPerMs + 500)
+  expect(Math.max(...[...links.values()].map(({ bytes }) => bytes))).toBeLessThan(1.1 * length)
+  expect(leader()).toBe(first)
+})
+
+it('a command of 1 MB commits although `send` fails for 1 % of the pieces', () => {
+  const { broker, random, leader, until, counts } = clusterOn({ delayMs: 1 }, 1_400)
+  const { carry } = broker
+  broker.carry = (bytes, to) => (random() < 0.01 ? (JSON.parse('') as unknown) : carry(bytes, to))
+  leader()!.propose('x'.repeat(1e6)).catch(ignored)
+  expect(until(() => counts().join() === '1,1,1')).toBeLessThan(2_000)
+})
