@@ -13,7 +13,7 @@ export const maxQueued = { parcels: 4_096, bytes: 32 << 20 }
 /** An older parcel would only hold up those that replace it. */
 export const maxWaitMs = 3_000
 
-/** A `send` that has not ended by then has failed. A short piece has little time, because one that hangs holds up all. */
+/** A `send` that has not ended by then has failed. A short piece has little time, as one that hangs holds up all. */
 export const sendTimeoutMs = (bytes: number): number => Math.min(3_000 + Math.floor(bytes / 64), 10_000)
 
 /** After this many pieces of long parcels in one turn, the next one waits a millisecond. A socket of UDP holds 90. */

@@ -8,8 +8,8 @@ import { joined, type Place } from './piece.js'
  *   sender     --0-1-2-3-----------1------
  *   receiver   ---0---2-3--Missing--1-----
  *
- * A piece may only wait in the buffer of a slow link. So the receiver names the newest piece that it has, and the sender
- * repeats only what that one has overtaken (splitter.ts).
+ * A piece may only wait in the buffer of a slow link. So the receiver names the newest piece that it has, and the
+ * sender repeats only what that one has overtaken (splitter.ts).
  */
 
 /** The most pieces of one request. A burst that has overrun a buffer must not come again as a whole. */

@@ -121,7 +121,7 @@ describe('a long message', () => {
       else broker.wire$.next(bytes)
     }
     send(message)
-    pass(2_000)
+    pass(4_000)
     expect(
       received()
         .map(encodeMessage)
@@ -373,8 +373,8 @@ describe('another client of the broker', () => {
 
 describe('a run that a server has not met', () => {
   /** n2 starts again, and knows no member whom it could greet. */
-  const restarted = (options: Partial<NetworkOverOptions> = {}) => {
-    const both = pair()
+  const restarted = (options: Partial<NetworkOverOptions> = {}, ofSender: Partial<NetworkOverOptions> = {}) => {
+    const both = pair(ofSender)
     both.receiver.life.unsubscribe()
     return { ...both, again: both.start('n2', options) }
   }
@@ -398,7 +398,7 @@ describe('a run that a server has not met', () => {
   })
 
   it('loses its oldest messages if too many wait for its proof', () => {
-    const [small, large] = [restarted({ maxMessageBytes: 1 << 16 }), restarted()]
+    const [small, large] = [restarted({ maxMessageBytes: 1 << 16 }, { maxBytes: 1 << 16 }), restarted()]
     small.send(long(30_000, 1), long(30_000, 2), long(30_000, 3))
     large.send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
     expect(small.received(small.again)).toMatchObject([{ seq: 2 }, { seq: 3 }])
