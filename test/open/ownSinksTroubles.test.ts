@@ -49,9 +49,9 @@ describe('a map that hangs', () => {
       (given: A) =>
         hung.has(id) ? NEVER : call(given)
     const all = await replicas((id, rows) => ({
-      read: unless(id, rows.read),
-      commit: unless(id, rows.commit),
-      close: unless(id, rows.close),
+      read: unless(id, rows.read.bind(rows)),
+      commit: unless(id, rows.commit.bind(rows)),
+      close: unless(id, rows.close.bind(rows)),
     }))
     hung.add(all.follower)
     await all.write(1)
@@ -79,9 +79,11 @@ describe('a map that hangs', () => {
 })
 
 it('an `open` of a map has no limit, and a slow one is logged', async () => {
-  let clock: VirtualScheduler | undefined
-  const { scheduler, logs, pass, open, servers } = await replicas((_, rows) => (clock ? timer(200_000, clock).pipe(map(() => rows)) : rows))
-  clock = scheduler
+  const slow: { on?: VirtualScheduler } = {}
+  const { scheduler, logs, pass, open, servers } = await replicas((_, rows) =>
+    slow.on ? timer(200_000, slow.on).pipe(map(() => rows)) : rows,
+  )
+  slow.on = scheduler
   servers.get('n3')!.kill()
   await open('n3')
   await pass(10_000)

@@ -179,7 +179,10 @@ describe('a call with a key', () => {
 
   it('applies at a replica that has just started, and knows no time yet', () => {
     const { once, call, run, crash, make } = keyed({ idempotencyKeys: { keepMs: 10_000 } })
-    for (let i = 0; i < 5; i++) (once('n1', bank.paid(1), `key ${i}`), run(5_000))
+    for (let i = 0; i < 5; i++) {
+      once('n1', bank.paid(1), `key ${i}`)
+      run(5_000)
+    }
     crash('n3')
     run(3_000)
     const store = make('n3')
@@ -212,7 +215,11 @@ describe('the table of keys', () => {
   it('keeps a key for a day through changes of the leader, and then the store rests', () => {
     const { once, run, leader, followers, replicaOf } = keyed(slow)
     once('n1', bank.paid(1), 'a')
-    for (let i = 0; i < 3; i++) (run(7.9 * hour), record(leader().raft.transferLeadership(followers()[0]!.id)), run(minute))
+    for (let i = 0; i < 3; i++) {
+      run(7.9 * hour)
+      record(leader().raft.transferLeadership(followers()[0]!.id))
+      run(minute)
+    }
     expect(once('n2', bank.paid(1), 'a')).toMatchObject({ answer: 1 })
     run(3 * hour)
     expect(ids.map((id) => countOf(replicaOf(id).keys))).toEqual([0, 0, 0])
@@ -224,7 +231,10 @@ describe('the table of keys', () => {
   it('lets a long keepMs pass, although no leader stays for a tenth of it', () => {
     const { once, run, leader, followers, replicaOf } = keyed({ ...slow, idempotencyKeys: { keepMs: 2 * hour } })
     once('n1', bank.paid(1), 'a')
-    for (let i = 0; i < 15; i++) (run(10.5 * minute), record(leader().raft.transferLeadership(followers()[0]!.id)))
+    for (let i = 0; i < 15; i++) {
+      run(10.5 * minute)
+      record(leader().raft.transferLeadership(followers()[0]!.id))
+    }
     expect(countOf(replicaOf('n1').keys)).toBe(0)
   })
 
@@ -247,7 +257,10 @@ describe('the table of keys', () => {
     const { call, once, run, cents } = keyed({ idempotencyKeys: { keepMs: 1_000 } })
     once('n1', bank.paid(1), 'a')
     const load = (ms: number) => {
-      for (let i = 0; i < ms; i++) (record(call(ids[i % 3]!, notes.echoed(1), {})), run(1))
+      for (let i = 0; i < ms; i++) {
+        record(call(ids[i % 3]!, notes.echoed(1), {}))
+        run(1)
+      }
     }
     load(3_000)
     for (const key of ['b', 'c']) record(call('n1', bank.paid(1), key))

@@ -141,7 +141,8 @@ export class Endpoint {
   /** Asks for missing pieces, and emits the parcels that wait for those no longer. Completes when none lacks any. */
   private whileWaiting(inbox: Inbox): Observable<Arrival> {
     return interval(firstWaitMs, this.settings.scheduler).pipe(
-      takeWhile(() => inbox.isWaiting),
+      map(() => inbox.isWaiting),
+      takeWhile(Boolean),
       mergeMap(() => {
         for (const [{ id }, missing] of inbox.missing())
           if (this.hasNewestProtocol(id)) this.post(id, 'Missing', Buffer.from(JSON.stringify(missing)))

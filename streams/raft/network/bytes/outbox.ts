@@ -138,7 +138,9 @@ export class Outbox {
     const failures = this.failures.get(to) ?? 0
     // During an outage, no piece may delay the return for long. `send` may transfer the bytes, so they count before.
     const limitMs = sendTimeoutMs(failures > 0 ? 0 : piece.length)
-    const complete = (): void => void (failures > 0 && this.failures.set(to, 0))
+    const complete = (): void => {
+      if (failures > 0) this.failures.set(to, 0)
+    }
     const fail = (error: unknown): void => this.fail(queue, error, failures + 1)
     let result: unknown
     try {

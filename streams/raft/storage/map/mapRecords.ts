@@ -3,7 +3,6 @@ import {
   BehaviorSubject,
   concat,
   concatMap,
-  concatWith,
   defer,
   EMPTY,
   filter,
@@ -148,7 +147,7 @@ export class MapRecords implements Records {
 
   private call<A, B>(act: () => Awaitable<A>, failure: (name: string) => (error: unknown) => StorageError, check: (result: A) => B) {
     if (this.isClosed$.value) return refuse(failure(this.name)('it is closed'))
-    return race(awaited(act).pipe(last()), this.hung$).pipe(map(check), failingAs(failure(this.name)))
+    return race(awaited(act).pipe(last()), concat(this.hung$, NEVER)).pipe(map(check), failingAs(failure(this.name)))
   }
 
   /** It counts seconds, so that a process which was paused does not blame its map. */
@@ -159,7 +158,6 @@ export class MapRecords implements Records {
     }),
     // A timer would keep the process of a closed server alive.
     takeUntil(this.isClosed$.pipe(filter(Boolean))),
-    concatWith(NEVER),
   )
 }
 

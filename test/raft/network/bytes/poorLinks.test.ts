@@ -79,7 +79,10 @@ const clusterOn = (link: Link, maxBytes: number, options = {}) => {
   const leader = () => servers.find((one) => now(one.role$) === 'Leader')
   const until = (isSo: () => boolean, act = (): unknown => null) => {
     const began = scheduler.now()
-    while (!isSo() && scheduler.now() - began < 30_000) (act(), pass(10))
+    while (!isSo() && scheduler.now() - began < 30_000) {
+      act()
+      pass(10)
+    }
     return scheduler.now() - began
   }
   pass(3_000)
@@ -122,7 +125,7 @@ it.each([
   }
 })
 
-describe.each([1, 20])('with 1 % of pieces lost, and %d ms each way,', (delayMs) => {
+describe.each([1, 20])('with one piece in a hundred lost, and %d ms each way,', (delayMs) => {
   const lossy = { delayMs, loss: 0.01 }
   const longest = 'x'.repeat(defaultTuning.maxCommandBytes - 100)
 
@@ -145,7 +148,10 @@ describe.each([1, 20])('with 1 % of pieces lost, and %d ms each way,', (delayMs)
     const behind = servers.findIndex((one) => one !== leader())
     servers[behind]!.kill()
     leader()!.propose('kept'.padEnd(1_500_000)).catch(ignored)
-    for (let i = 1; i < 3_000; i++) (leader()!.propose('x'.repeat(1_000)).catch(ignored), pass(i % 100 === 0 ? 100 : 0))
+    for (let i = 1; i < 3_000; i++) {
+      leader()!.propose('x'.repeat(1_000)).catch(ignored)
+      pass(i % 100 === 0 ? 100 : 0)
+    }
     pass(3_000)
     carried.bytes = 0
     servers[behind] = start(behind)
