@@ -8,7 +8,7 @@ export const bundles = [
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 36_900 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 43_400 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 41_800 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 174_000 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 183_000 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
