@@ -94,7 +94,7 @@ const lastShared = (a: Log, b: Log, isShared: (index: LogIndex) => boolean): Log
   return logIndex(low)
 }
 
-/** The `starts` of a base at `index`: those of the present base, and those of the entries up to there. */
+/** The `starts` of a base at `index`. They cover the present base and the entries up to `index`. */
 export const startsUpTo = (log: Log, index: LogIndex): TermStarts => {
   const { base } = log
   const starts: [LogIndex, Term][] = [...(base.starts ?? [[base.index, base.term]])]

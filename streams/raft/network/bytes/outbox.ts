@@ -26,7 +26,7 @@ const maxFailures = 3
 interface Queue {
   readonly to: NodeId
   readonly waiting: Array<{ readonly parcel: Uint8Array; readonly postedAt: number }>
-  /** Those of the waiting parcels. */
+  /** The total length of the waiting parcels. */
   bytes: number
   /** The parcel whose first piece has left. It is never too old. */
   begun: Split | null

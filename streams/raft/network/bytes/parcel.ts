@@ -68,7 +68,7 @@ const lengthOf = (length: number): Uint8Array => {
 export const bundleOf = (parcels: ReadonlyArray<Uint8Array>): Uint8Array =>
   joined([lengthOf(0), ...parcels.flatMap((parcel) => [lengthOf(parcel.length), parcel])])
 
-/** The length of a bundle of `count` parcels with so many bytes. */
+/** The length of a bundle of `count` parcels whose lengths add up to `bytes`. */
 export const bundledLength = (count: number, bytes: number): number => lengthBytes * (count + 1) + bytes
 
 /** The parcels in a bundle, or the bytes themselves if they are none. */

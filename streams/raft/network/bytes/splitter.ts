@@ -46,7 +46,8 @@ export class Splitter {
 
   split(to: NodeId, parcel: Uint8Array): Split {
     const { scheduler } = this.settings
-    const [seal, room] = [this.sealFor(to), this.roomFor(to)]
+    const seal = this.sealFor(to)
+    const room = this.roomFor(to)
     const count = Math.ceil(parcel.length / room)
     const first = this.takeNumbers(count)
     const pieceAt = (index: number): Uint8Array => {
