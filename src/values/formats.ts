@@ -47,6 +47,8 @@ const introducedIn = {
   restarts: 6,
   /** A batch may have idempotency keys, and replicas remember their outcomes. */
   keys: 7,
+  /** A session may have several batches in flight, and each has an attempt marker of its own. */
+  windows: 7,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

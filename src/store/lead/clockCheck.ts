@@ -6,10 +6,12 @@ import { voterSets } from '../../raft/state/configuration.js'
 import type { Moment } from '../../raft/waits.js'
 import type { Transition } from '../../transition.js'
 import { type ClockOffset, type ClockVerdict, isFar, judgeClock, maxClockSkewMs } from './clockVerdict.js'
+import { type Distance, longRoundTripMs, longRoundTripTo, needsConfirmation, unknownDistance, withRoundTrip } from './distance.js'
 
 /*
  * A store compares its wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
  * sender, and the answer adds the time of the voter. The traffic of the server starts each round, so it needs no timer.
+ * The round trips also tell how far away the voters are (distance.ts).
  */
 
 /** Between two rounds of questions. */
@@ -22,6 +24,8 @@ const maxRoundTripMs = 1_000
 const maxSilentRounds = 60
 /** The time that voters have for their first answers. */
 const startMs = 2_000
+/** A timer that is later than this shows that the process is busy. */
+const maxLateMs = 5
 
 /** `now` is the monotonic clock. */
 export interface Clocks extends Moment {
@@ -32,6 +36,7 @@ interface Sample {
   readonly round: number
   readonly aheadMs: number
   readonly originMs: number
+  readonly distance: Distance
 }
 
 /** What a server knows of the clocks of the others. */
@@ -43,6 +48,8 @@ export interface Comparison {
   readonly firstRoundAt: number
   readonly lastRoundAt: number
   readonly lookedAt: number
+  /** True if the `Wait` of this round has ended on time. */
+  readonly wasFree: boolean
 }
 
 export const noComparison: Comparison = {
@@ -52,12 +59,17 @@ export const noComparison: Comparison = {
   firstRoundAt: Infinity,
   lastRoundAt: -Infinity,
   lookedAt: -Infinity,
+  wasFree: false,
 }
 
-export type ClockEvent = BesideOf<'ClockAsked' | 'ClockAnswered'> | { readonly _tag: 'TrafficSeen' }
+export type ClockEvent = BesideOf<'ClockAsked' | 'ClockAnswered'> | { readonly _tag: 'TrafficSeen' | 'Waited' }
 
-/** `Measured`: an answer has counted, so the verdict may have changed. */
-export type ClockEffect = Tell | { readonly _tag: 'Measured' }
+export type ClockEffect =
+  | Tell
+  /** An answer has counted, so the verdict may have changed. */
+  | { readonly _tag: 'Measured' }
+  /** Sets a timer, whose event is `Waited`. */
+  | { readonly _tag: 'Wait'; readonly ms: number }
 
 export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks: Clocks): Transition<Comparison, ClockEffect> => {
   const { now, wallNow } = clocks
@@ -68,6 +80,10 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       const { _tag } = verdictOn(comparison, clocks)
       const isSettled = _tag === 'Confirmed' || _tag === 'Wrong'
       return isSettled && now < comparison.lastRoundAt + roundMs ? [looked, []] : beginRound(looked, clocks)
+    }
+    case 'Waited': {
+      const lateMs = now - comparison.lastRoundAt - longRoundTripMs
+      return [{ ...comparison, wasFree: lateMs >= 0 && lateMs <= maxLateMs }, []]
     }
     case 'ClockAsked': {
       const { from, askedAt } = event
@@ -81,7 +97,8 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       const roundTripMs = wallNow - event.askedAt
       const aheadMs = event.askedAt + roundTripMs / 2 - event.answeredAt
       if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return [comparison, []]
-      const sample = { round: comparison.round, aheadMs, originMs: originOf(clocks) }
+      const distance = withRoundTrip(comparison.samples.get(event.from)?.distance ?? unknownDistance, roundTripMs, comparison.wasFree)
+      const sample = { round: comparison.round, aheadMs, originMs: originOf(clocks), distance }
       return [{ ...comparison, samples: new Map(comparison.samples).set(event.from, sample) }, [{ _tag: 'Measured' }]]
     }
     default:
@@ -92,14 +109,16 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
 /** False while traffic changes nothing. */
 export const mayLook = ({ lookedAt }: Comparison, now: number): boolean => now >= lookedAt + retryMs
 
-const beginRound = (comparison: Comparison, { server, now, wallNow }: Clocks): Transition<Comparison, Tell> => {
+const beginRound = (comparison: Comparison, { server, now, wallNow }: Clocks): Transition<Comparison, ClockEffect> => {
   const round = comparison.round + 1
   const voters = [...new Set(voterSets(server.log.configuration).flat())]
   const samples = new Map([...comparison.samples].filter(([id, sample]) => voters.includes(id) && round <= sample.round + maxSilentRounds))
   const farAskers = comparison.farAskers.filter((id) => voters.includes(id))
+  const questions = voters.filter((id) => id !== server.id).map((id) => tell(id, { _tag: 'ClockAsked', askedAt: wallNow }))
+  const mustWait = [...samples.values()].some(({ distance }) => needsConfirmation(distance))
   return [
-    { ...comparison, samples, farAskers, round, firstRoundAt: Math.min(comparison.firstRoundAt, now), lastRoundAt: now },
-    voters.filter((id) => id !== server.id).map((id) => tell(id, { _tag: 'ClockAsked', askedAt: wallNow })),
+    { ...comparison, samples, farAskers, round, firstRoundAt: Math.min(comparison.firstRoundAt, now), lastRoundAt: now, wasFree: false },
+    mustWait ? [...questions, { _tag: 'Wait', ms: longRoundTripMs }] : questions,
   ]
 }
 
@@ -110,6 +129,10 @@ export const verdictOn = ({ samples, firstRoundAt }: Comparison, clocks: Clocks)
   for (const [id, sample] of samples) offsets.set(id, { measuredMs: sample.aheadMs, estimatedMs: estimateAhead(sample, originOf(clocks)) })
   return judgeClock(voterSets(server.log.configuration), offsets, now < firstRoundAt + startMs)
 }
+
+/** The round trip of the network for a batch to that leader, if it is long. Otherwise 0. */
+export const longRoundTripOf = ({ samples }: Comparison, { log }: Clocks['server'], leader: NodeId): number =>
+  longRoundTripTo(leader, voterSets(log.configuration), (voter) => samples.get(voter)?.distance)
 
 /** True if the clock of any voter is far from this one. */
 export const hasFarSample = ({ samples }: Comparison, clocks: Omit<Clocks, 'server'>): boolean => {

@@ -1,8 +1,9 @@
 import type { Transition } from '../../transition.js'
 import { addFootprint, budgetOf, maxBudget } from '../changes/footprint.js'
 import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
-import { isSameBatch } from '../log/entry.js'
-import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
+import { isOutOfOrder } from '../log/batches.js'
+import { type BatchRequest, isSameBatch } from '../log/entry.js'
+import type { AppliedState, InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 
 /*
  * The leader of a store, for one term. It reduces each batch before it proposes it, and the log holds the changes:
@@ -15,13 +16,15 @@ import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.
  *  1. no reader sees a speculative state. Each batch gets an entry, even without a change, and only the log answers;
  *  2. a stale entry invalidates those after it, and their batches are reduced again before all others;
  *  3. the results of invalidated entries are ignored here, so one failure cannot cause the next;
- *  4. batches are reduced in the order of their arrival, and the queue is bounded for each sender.
+ *  4. batches are reduced in the order of their arrival, and the queue is bounded for each sender;
+ *  5. a batch that has overtaken one of its session is dropped, because its entry would be stale again and again. Its
+ *     dispatcher sends it again, after the batch that is missing.
  */
 
 export interface LeadState {
   readonly phase: Phase
   /** Null while the leader must not reduce: see `Applied`. */
-  readonly applied: SpeculativeState | null
+  readonly applied: AppliedState | null
   readonly inflight: ReadonlyArray<InflightEntry>
   readonly waiting: Queue<ReceivedBatch>
   /** The size of the waiting batches, by the server that sent them. */
@@ -41,7 +44,7 @@ type Phase =
 
 export type LeadEvent =
   /** The replica has changed. Null: it lacks entries of former terms, or a part of `initial`, or is being migrated. */
-  | { readonly _tag: 'Applied'; readonly applied: SpeculativeState | null }
+  | { readonly _tag: 'Applied'; readonly applied: AppliedState | null }
   /** The replica must run no further reducer, for example because its state was outvoted. `Applied` ends that. */
   | { readonly _tag: 'Halted' }
   | { readonly _tag: 'Requested'; readonly request: ReceivedBatch }
@@ -113,16 +116,18 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
   if (!isFree || applied === null || waiting.size === 0 || !hasRoom(state, applied)) return [state, effects]
   const all = itemsOf(waiting)
   const requests: ReceivedBatch[] = []
-  const isInFlight = ({ batch }: ReceivedBatch): boolean =>
-    requests.some((other) => isSameBatch(other.batch, batch)) || inflight.some(({ request }) => isSameBatch(request.batch, batch))
+  const hasInFlight = (test: (batch: BatchRequest) => boolean): boolean =>
+    requests.some(({ batch }) => test(batch)) || inflight.some(({ request }) => test(request.batch))
   let taken = 0
   let commands = 0
   for (; taken < all.length && commands < commandsPerRun; taken++) {
     const request = all[taken]!
+    const { batch } = request
     // The entry in flight also answers this duplicate.
-    if (isInFlight(request)) continue
+    if (hasInFlight((other) => isSameBatch(other, batch))) continue
+    if (isOutOfOrder(applied, batch) && !hasInFlight((other) => follows(batch, other))) continue
     requests.push(request)
-    commands += Math.max(1, request.batch.commands.length)
+    commands += Math.max(1, batch.commands.length)
   }
   const rest: LeadState = {
     ...state,
@@ -135,6 +140,9 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
     [...effects, { _tag: 'Reduce', requests, base: inflight.at(-1)?.after ?? applied }],
   ]
 }
+
+const follows = (batch: BatchRequest, other: BatchRequest): boolean =>
+  batch.session === other.session && batch.serial === other.serial + other.commands.length
 
 /** The parts of a large change must follow each other, so nothing is proposed behind them. */
 const hasRoom = ({ inflight, maxInflightBytes }: LeadState, applied: SpeculativeState): boolean =>

@@ -1,5 +1,6 @@
 import type { Grace } from '../../raft/electionWait.js'
 import { firstGraceMs, maxGraceMs } from '../../service/grace.js'
+import { type FormatRules, supports } from '../../values/formats.js'
 import * as shape from '../format/shape.js'
 import type { Jobs } from './jobs.js'
 
@@ -30,7 +31,7 @@ export const MarkerEntry = shape.intersection([
 ])
 export type MarkerEntry = shape.TypeOf<typeof MarkerEntry>
 
-/** The attempts at a batch that has no result yet. A session has at most one. Snapshots store these fields. */
+/** The attempts at a batch that has no result yet. Snapshots store these fields. */
 export const AttemptMarker = shape.type({
   session: shape.number,
   serial: shape.number,
@@ -76,8 +77,16 @@ export const makeMarkerEntries = (term: number, batches: MarkerEntry['batches'],
   return Array.from({ length }, (_, i) => ({ _tag: 'Note', term, batches: batches.slice(i * perEntry, (i + 1) * perEntry) }))
 }
 
-export const applyMarker = (markers: ReadonlyArray<AttemptMarker>, { term, batches, at }: MarkerEntry): ReadonlyArray<AttemptMarker> => [
-  ...markers.filter((marker) => !batches.some(({ session }) => session === marker.session)),
+/** Before a session could have several batches in flight, they all shared one marker. */
+const sharesMarker = (a: BatchName, b: BatchName, rules: FormatRules): boolean =>
+  a.session === b.session && (a.serial === b.serial || !supports(rules, 'windows'))
+
+export const applyMarker = (
+  markers: ReadonlyArray<AttemptMarker>,
+  { term, batches, at }: MarkerEntry,
+  rules: FormatRules,
+): ReadonlyArray<AttemptMarker> => [
+  ...markers.filter((marker) => !batches.some((batch) => sharesMarker(batch, marker, rules))),
   ...batches.map(({ session, serial, resumes }): AttemptMarker => {
     const last = findMarker(markers, { session, serial }) ?? { term: 0, terms: 0, at: null, suspects: [] }
     const isNewTerm = last.term !== term && resumes !== true
@@ -85,6 +94,17 @@ export const applyMarker = (markers: ReadonlyArray<AttemptMarker>, { term, batch
     return { session, serial, term, terms: last.terms + Number(isNewTerm), at: at ?? null, suspects }
   }),
 ]
+
+/** The markers that are left when this batch has a result. It settles all earlier batches of its session too. */
+export const settleMarkers = (
+  markers: ReadonlyArray<AttemptMarker>,
+  batch: BatchName,
+  rules: FormatRules,
+): ReadonlyArray<AttemptMarker> => {
+  if (markers.length === 0) return markers
+  const settled = markers.filter(({ session, serial }) => session === batch.session && serial <= batch.serial)
+  return settled.length === 0 ? markers : markers.filter((marker) => !settled.some((one) => sharesMarker(one, marker, rules)))
+}
 
 /** The same entry, in which each batch resumes its last attempt if that was in one of these terms. */
 export const resumeAttempts = (

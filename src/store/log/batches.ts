@@ -18,10 +18,31 @@ import type {
   SplitBatch,
 } from './replica.js'
 
-/* Exactly-once execution (§8): a session remembers the result of its last batch, and gives it to each duplicate. */
+/*
+ * Exactly-once execution (§8): a session remembers the result of each batch that its dispatcher may still wait for, and
+ * gives it to each duplicate. That is the last batch, or those from `oldest` on if several are in flight.
+ */
 
-const callerOf = (batch: BatchKey) =>
-  ({ _tag: 'Session', session: sessionId(batch.session), serial: serial(batch.serial), firstUnanswered: serial(batch.serial) }) as const
+const callerOf = ({ session, serial: first, oldest = first }: BatchKey) =>
+  ({ _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(oldest) }) as const
+
+/**
+ * True if the batch would overtake one of its session that is missing, or was split. Each batch begins at the serial at
+ * which the one before it ends, so the answers must lead from `oldest` to this batch without a gap.
+ */
+export const isOutOfOrder = ({ clients }: Pick<ReplicaState, 'clients'>, batch: BatchKey): boolean => {
+  if (batch.oldest === undefined) return false
+  const session = sessionId(batch.session)
+  const firstUnanswered = clients.sessions.get(session)?.value
+  if (firstUnanswered === undefined) return false // The session refuses it.
+  let next = Math.max(batch.oldest, firstUnanswered)
+  while (next < batch.serial) {
+    const reduced = clients.answers.get({ session, serial: serial(next) })?.result.problems.length ?? 0
+    if (reduced === 0) return true
+    next += reduced
+  }
+  return false
+}
 
 /** The remembered result of a duplicate, or the refusal of its session. Null: the batch is new, and must be applied. */
 export const deduplicateBatch = ({ clients }: ReplicaDraft, index: number, batch: BatchKey): BatchResult | null => {
@@ -43,8 +64,9 @@ export const splitBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, 
   return refuseFrom(splitAt)
 }
 
-/** The position at which the last batch of this batch's session was split, if it was. */
+/** The position at which the batch before this one was split, if it was. A batch that was sent ahead follows no split. */
 export const lastSplitOf = ({ clients }: ReplicaState, batch: BatchKey): number | undefined => {
+  if (batch.oldest !== undefined) return undefined
   const session = sessionId(batch.session)
   const last = clients.sessions.get(session)
   return last && clients.answers.get({ session, serial: last.value })?.result.splitAt
@@ -59,7 +81,10 @@ export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchK
   return batch.serial < session.value || clients.answers.get(caller) !== undefined
 }
 
-/** The last batch of a session, which may have ended. Undefined if the replica has no record of the session. */
+/**
+ * The last batch of a session, which may have ended. Undefined if the replica has no record of the session. Ask only
+ * about a batch that travels alone, such as that of a page: of several in flight, this finds the oldest.
+ */
 export const findLastBatch = ({ clients, receipts }: ReplicaState, id: number): LastBatch | undefined => {
   const session = sessionId(id)
   const first = clients.sessions.get(session)?.value

@@ -1,9 +1,12 @@
 import { defer, first, type Observable, of, type SchedulerLike, Subject } from 'rxjs'
+import type { Tell } from '../../../src/raft/beside/protocol.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import {
+  type ClockEffect,
   type ClockEvent,
   type Comparison,
   hasFarSample,
+  longRoundTripOf,
   mayLook,
   noComparison,
   retryMs,
@@ -36,7 +39,10 @@ export class ClockCheck {
         step: (comparison, event: ClockEvent, moment) => stepClockCheck(comparison, event, { ...moment, wallNow: this.#wallNow() }),
       },
       context,
-      () => this.verdict$.next(this.verdict()),
+      (effect: Exclude<ClockEffect, Tell>) => {
+        if (effect._tag === 'Measured') this.verdict$.next(this.verdict())
+        else scheduler.schedule(() => void this.#check.dispatch({ _tag: 'Waited' }), effect.ms)
+      },
     )
     const watch = ({ _tag }: Arrived): void => {
       const isTraffic = _tag === 'Received' || _tag === 'Batch'
@@ -59,6 +65,12 @@ export class ClockCheck {
   /** True if the last question of that server had a time far from this clock. */
   isFarAsker(id: NodeId): boolean {
     return this.#check.state().farAskers.includes(id)
+  }
+
+  /** The round trip of the network for a batch to that leader, if it is long. Otherwise 0. */
+  longRoundTripTo(leader: NodeId): number {
+    const server = this.context.server()
+    return server === null ? 0 : longRoundTripOf(this.#check.state(), server, leader)
   }
 
   /** Emits the first verdict that passes the test. */
