@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, of, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../src/store/lead/inflight.js'
+import type { AppliedState, InflightEntry, ReceivedBatch } from '../src/store/lead/inflight.js'
 import { maxBudget } from '../src/store/changes/footprint.js'
 import { maxQueuedBytes } from '../src/store/lead/step.js'
 import { lead } from '../streams/store/lead/lead.js'
@@ -36,7 +36,7 @@ interface Rows {
 const expectRows = (rows: Rows, maxInflightBytes = 100): void =>
   new TestScheduler((actual, expected) => expect(actual).toEqual(expected)).run(({ hot, expectObservable }) => {
     const [reduce$, on$, propose$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
-    const tipOf = (stateId: string) => ({ stateId }) as SpeculativeState
+    const tipOf = (stateId: string) => ({ stateId }) as AppliedState
     const half = 'x'.repeat(maxQueuedBytes({ applied: null }) / 2)
     const requestOf = (name: string): ReceivedBatch => ({
       from: /\d/.test(name) ? 'n3' : 'n2',

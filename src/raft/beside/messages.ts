@@ -19,7 +19,8 @@ export type Content =
   | { readonly _tag: 'Batch'; readonly requests: ReadonlyArray<Uint8Array> }
   /** A store compares its wall clock with that of a voter. */
   | { readonly _tag: 'ClockAsked'; readonly askedAt: number }
-  | { readonly _tag: 'ClockAnswered'; readonly askedAt: number; readonly answeredAt: number }
+  /** `isFree`: the question has not waited for a busy event loop. Releases before 0.10.0 ignore that. */
+  | { readonly _tag: 'ClockAnswered'; readonly askedAt: number; readonly answeredAt: number; readonly isFree?: true }
   /** A short text from the archive of one replica to those of the others. */
   | { readonly _tag: 'Gossip'; readonly text: string }
   /** Fills a link for a trial. It is too long for a notice, so every receiver drops it. */
@@ -42,6 +43,7 @@ const noTerm = term(0)
 const emptyCommand = new Uint8Array(0)
 /** Gossip looks like an answer about the clock, with this mark in place of a time. */
 const gossipMark = 'gossip'
+const freeMark = 'free'
 
 /** The message in which this server sends the content. */
 export const messageTo = (server: Server, to: NodeId, content: Content): Message => {
@@ -61,7 +63,7 @@ export const messageTo = (server: Server, to: NodeId, content: Content): Message
     case 'ClockAsked':
       return withoutTerm(String(content.askedAt))
     case 'ClockAnswered':
-      return withoutTerm(String(content.askedAt), String(content.answeredAt))
+      return withoutTerm(String(content.askedAt), String(content.answeredAt), ...(content.isFree ? [freeMark] : []))
     case 'Gossip':
       return withoutTerm(gossipMark, content.text)
     case 'Ballast':
@@ -85,11 +87,11 @@ const contentIn = (message: Message): Content | typeof unknown | null => {
   return message.commands[0]?.length === 0 ? { _tag: 'Batch', requests: message.commands.slice(1) } : null
 }
 
-const contentWithoutTerm = ([, first, second]: ReadonlyArray<string>): Content | typeof unknown => {
+const contentWithoutTerm = ([, first, second, third]: ReadonlyArray<string>): Content | typeof unknown => {
   if (first === undefined) return unknown
   if (second === undefined) return { _tag: 'ClockAsked', askedAt: Number(first) }
   if (first === gossipMark) return { _tag: 'Gossip', text: second }
-  return { _tag: 'ClockAnswered', askedAt: Number(first), answeredAt: Number(second) }
+  return { _tag: 'ClockAnswered', askedAt: Number(first), answeredAt: Number(second), ...(third === freeMark && { isFree: true }) }
 }
 
 /**

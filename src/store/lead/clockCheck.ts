@@ -6,11 +6,11 @@ import { voterSets } from '../../raft/state/configuration.js'
 import type { Moment } from '../../raft/waits.js'
 import type { Transition } from '../../transition.js'
 import { type ClockOffset, type ClockVerdict, isFar, judgeClock, maxClockSkewMs } from './clockVerdict.js'
-import { type Distance, longRoundTripMs, longRoundTripTo, needsConfirmation, unknownDistance, withRoundTrip } from './distance.js'
+import { type Distance, longRoundTripMs, longRoundTripTo, unknownDistance, withRoundTrip } from './distance.js'
 
 /*
  * A store compares its wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
- * sender, and the answer adds the time of the voter. The traffic of the server starts each round, so it needs no timer.
+ * sender, and the answer adds the time of the voter. The traffic of the server starts each round.
  * The round trips also tell how far away the voters are (distance.ts).
  */
 
@@ -48,7 +48,9 @@ export interface Comparison {
   readonly firstRoundAt: number
   readonly lastRoundAt: number
   readonly lookedAt: number
-  /** True if the `Wait` of this round has ended on time. */
+  /** The time at which the `Wait` of this round is due. Infinity once it has ended. */
+  readonly waitsUntil: number
+  /** True if the last `Wait` has ended on time. */
   readonly wasFree: boolean
 }
 
@@ -59,6 +61,7 @@ export const noComparison: Comparison = {
   firstRoundAt: Infinity,
   lastRoundAt: -Infinity,
   lookedAt: -Infinity,
+  waitsUntil: Infinity,
   wasFree: false,
 }
 
@@ -68,7 +71,7 @@ export type ClockEffect =
   | Tell
   /** An answer has counted, so the verdict may have changed. */
   | { readonly _tag: 'Measured' }
-  /** Sets a timer, whose event is `Waited`. */
+  /** Sets a timer, whose event is `Waited`. It shows whether this server could have read the answer of a near voter. */
   | { readonly _tag: 'Wait'; readonly ms: number }
 
 export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks: Clocks): Transition<Comparison, ClockEffect> => {
@@ -82,22 +85,23 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       return isSettled && now < comparison.lastRoundAt + roundMs ? [looked, []] : beginRound(looked, clocks)
     }
     case 'Waited': {
-      const lateMs = now - comparison.lastRoundAt - longRoundTripMs
-      return [{ ...comparison, wasFree: lateMs >= 0 && lateMs <= maxLateMs }, []]
+      const lateMs = now - comparison.waitsUntil
+      return [{ ...comparison, waitsUntil: Infinity, wasFree: lateMs >= 0 && lateMs <= maxLateMs }, []]
     }
     case 'ClockAsked': {
       const { from, askedAt } = event
       // The margin covers the delay of the question, and the error of its sender's own measurement.
       const isFarAsker = Math.abs(wallNow - askedAt) > maxClockSkewMs - maxRoundTripMs
       const others = comparison.farAskers.filter((id) => id !== from)
-      const answer = tell(from, { _tag: 'ClockAnswered', askedAt, answeredAt: wallNow })
+      const answer = tell(from, { _tag: 'ClockAnswered', askedAt, answeredAt: wallNow, ...(isFree(comparison, now) && { isFree: true }) })
       return [{ ...comparison, farAskers: isFarAsker ? [...others, from] : others }, [answer]]
     }
     case 'ClockAnswered': {
       const roundTripMs = wallNow - event.askedAt
       const aheadMs = event.askedAt + roundTripMs / 2 - event.answeredAt
       if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return [comparison, []]
-      const distance = withRoundTrip(comparison.samples.get(event.from)?.distance ?? unknownDistance, roundTripMs, comparison.wasFree)
+      const wereFree = event.isFree === true && isFree(comparison, now)
+      const distance = withRoundTrip(comparison.samples.get(event.from)?.distance ?? unknownDistance, roundTripMs, wereFree)
       const sample = { round: comparison.round, aheadMs, originMs: originOf(clocks), distance }
       return [{ ...comparison, samples: new Map(comparison.samples).set(event.from, sample) }, [{ _tag: 'Measured' }]]
     }
@@ -105,6 +109,8 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       return absurd(event)
   }
 }
+
+const isFree = ({ wasFree, waitsUntil }: Comparison, now: number): boolean => wasFree && now <= waitsUntil + maxLateMs
 
 /** False while traffic changes nothing. */
 export const mayLook = ({ lookedAt }: Comparison, now: number): boolean => now >= lookedAt + retryMs
@@ -115,10 +121,10 @@ const beginRound = (comparison: Comparison, { server, now, wallNow }: Clocks): T
   const samples = new Map([...comparison.samples].filter(([id, sample]) => voters.includes(id) && round <= sample.round + maxSilentRounds))
   const farAskers = comparison.farAskers.filter((id) => voters.includes(id))
   const questions = voters.filter((id) => id !== server.id).map((id) => tell(id, { _tag: 'ClockAsked', askedAt: wallNow }))
-  const mustWait = [...samples.values()].some(({ distance }) => needsConfirmation(distance))
+  const firstRoundAt = Math.min(comparison.firstRoundAt, now)
   return [
-    { ...comparison, samples, farAskers, round, firstRoundAt: Math.min(comparison.firstRoundAt, now), lastRoundAt: now, wasFree: false },
-    mustWait ? [...questions, { _tag: 'Wait', ms: longRoundTripMs }] : questions,
+    { ...comparison, samples, farAskers, round, firstRoundAt, lastRoundAt: now, waitsUntil: now + longRoundTripMs },
+    [...questions, { _tag: 'Wait', ms: longRoundTripMs }],
   ]
 }
 

@@ -2,11 +2,8 @@ import { quorumValue } from '../../raft/quorum.js'
 
 /*
  * How far away a voter is, by the round trips of the clock check. A busy process makes a round trip long too, and must
- * not pass for a distant one. So a long round trip counts only when further ones have confirmed it, and two rules say
- * which of them do:
- *
- *  1. this server was free to read the answer at the time at which a near voter's would have been here;
- *  2. the round trip is close to the shortest one. A question waits at a busy voter for a random part of a turn.
+ * not pass for a distant one. So a long round trip counts only when further ones have confirmed it. Each of them must
+ * be close to the shortest, and both servers must have been free: their last timer was on time.
  */
 
 /** Below this round trip, the disk and the processor decide the latency of a command. */
@@ -24,16 +21,11 @@ export const unknownDistance: Distance = { leastMs: Infinity, confirmations: 0 }
 
 const isClose = (a: number, b: number): boolean => Math.max(a, b) <= 1.25 * Math.min(a, b)
 
-/** `wasFree` is the first rule. */
-export const withRoundTrip = (before: Distance, roundTripMs: number, wasFree: boolean): Distance => {
+export const withRoundTrip = (before: Distance, roundTripMs: number, wereFree: boolean): Distance => {
   const leastMs = Math.min(before.leastMs, roundTripMs)
-  if (isClose(roundTripMs, before.leastMs)) return { leastMs, confirmations: before.confirmations + Number(wasFree) }
+  if (isClose(roundTripMs, before.leastMs)) return { leastMs, confirmations: before.confirmations + Number(wereFree) }
   return roundTripMs < before.leastMs ? { leastMs, confirmations: 0 } : before
 }
-
-/** True if the voter seems distant, and that is not confirmed yet. */
-export const needsConfirmation = ({ leastMs, confirmations }: Distance): boolean =>
-  leastMs >= longRoundTripMs && confirmations < neededConfirmations
 
 /** The round trip to the leader, or to a majority if that is longer. It is 0 unless it is long, and confirmed. */
 export const longRoundTripTo = <Id>(

@@ -12,6 +12,7 @@ describe('the messages of a store keep the form of 0.7.0', () => {
     [{ _tag: 'Batch', requests: [ascii('{}')] }, 3, ['', '{}']],
     [{ _tag: 'ClockAsked', askedAt: 12 }, 0, ['', '12']],
     [{ _tag: 'ClockAnswered', askedAt: 12, answeredAt: 34 }, 0, ['', '12', '34']],
+    [{ _tag: 'ClockAnswered', askedAt: 12, answeredAt: 34, isFree: true }, 0, ['', '12', '34', 'free']],
     [{ _tag: 'Gossip', text: 'hello' }, 0, ['', 'gossip', 'hello']],
   ])('%j', (content, T, texts) => {
     const message = messageTo(sender, n2, content)

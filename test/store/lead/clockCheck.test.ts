@@ -10,7 +10,10 @@ const traffic: ClockEvent = { _tag: 'TrafficSeen' }
 const asked = (askedAt: number): ClockEvent => from(n2, { _tag: 'ClockAsked', askedAt })
 const answered = (voter: NodeId, askedAt: number, answeredAt: number): ClockEvent =>
   from(voter, { _tag: 'ClockAnswered', askedAt, answeredAt })
-const round = (askedAt: number): ReadonlyArray<ClockEffect> => [n2, n3].map((to) => tell(to, { _tag: 'ClockAsked', askedAt }))
+const round = (askedAt: number): ReadonlyArray<ClockEffect> => [
+  ...[n2, n3].map((to) => tell(to, { _tag: 'ClockAsked', askedAt })),
+  { _tag: 'Wait', ms: 10 },
+]
 const measured: ReadonlyArray<ClockEffect> = [{ _tag: 'Measured' }]
 
 /** An event, the monotonic time, and the wall time if that differs. */
@@ -47,6 +50,20 @@ it.each<[string, ReadonlyArray<Timed>, ReadonlyArray<ClockEffect>, string]>([
   ['a question gets both times', [[asked(3), 7]], [tell(n2, { _tag: 'ClockAnswered', askedAt: 3, answeredAt: 7 })], 'Unknown'],
 ])('%s', (_, events, effects, verdict) => {
   expect(play(events)).toMatchObject({ effects, verdict })
+})
+
+const waited: ClockEvent = { _tag: 'Waited' }
+
+it.each<[string, ReadonlyArray<Timed>, number, boolean]>([
+  ['before its first timer', [first], 5, false],
+  ['after a timer that was on time', [first, [waited, 15]], 500, true],
+  ['after a late timer', [first, [waited, 16]], 500, false],
+  ['while its next timer is not late', [first, [waited, 10], [traffic, 100]], 115, true],
+  ['while its next timer is late', [first, [waited, 10], [traffic, 100]], 116, false],
+  ['after the timer of an earlier round', [first, [traffic, 100], [waited, 100]], 101, false],
+])('an answer says whether its server is free, %s', (_, events, now, isFree) => {
+  const answer = tell(n2, { _tag: 'ClockAnswered', askedAt: 3, answeredAt: now, ...(isFree && { isFree }) })
+  expect(play([...events, [asked(3), now]]).effects).toEqual([answer])
 })
 
 it.each<[ReadonlyArray<number>, ReadonlyArray<NodeId>]>([

@@ -4,6 +4,7 @@ import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { applyMarker, gracesOf, poisonProblem } from '../../../src/store/log/attempts.js'
 import { noJobs } from '../../../src/store/log/jobs.js'
+import { newestLogFormat } from '../../../src/values/formats.js'
 import { slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kv/server/cluster.js'
@@ -126,7 +127,7 @@ it('more retries than one note can name are all reduced', () => {
 it('the patience doubles with each term of a note, up to 80 seconds, and is only for the leader of that term', () => {
   const notes = [1, 2, 3, 4, 5].map((terms) =>
     Array.from({ length: terms }, (_, i) => i + 1).reduce<ReturnType<typeof applyMarker>>(
-      (all, term) => applyMarker(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }),
+      (all, term) => applyMarker(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }, { logFormat: newestLogFormat }),
       [],
     ),
   )

@@ -50,7 +50,9 @@ export class Cluster implements Target<AppMachine> {
     readonly operator: Process,
   ) {
     const random = randomFor(run.seed, 'network')
-    const [delayMs, tellsEnds] = [{ min: 1, max: 5 }, random() < 0.5]
+    // Every fifth cluster spans regions, so its replicas send batches ahead.
+    const delayMs = run.seed % 5 === 0 ? { min: 19, max: 21 } : { min: 1, max: 5 }
+    const tellsEnds = random() < 0.5
     this.conditions = { calmDelayMs: delayMs, tellsEnds, tuning: app }
     this.network = memoryNetwork({ scheduler: run.time.protocol, random, delayMs, tellsEnds })
     this.checks = new StoreChecks(app, run)

@@ -21,6 +21,7 @@ import { fastReads } from './fastReads.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
 import { halfSnapshot } from './halfSnapshot.js'
+import { distantWrites } from './distantWrites.js'
 import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
@@ -132,6 +133,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   secondService,
   heavyChanges,
   handOvers,
+  distantWrites,
   pageSteps,
   pageConnections,
   pageDatabases,

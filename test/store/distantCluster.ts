@@ -1,0 +1,78 @@
+import * as t from 'io-ts'
+import { concatMap, filter, map, timer } from 'rxjs'
+import { decodeUtf8 } from '../../src/platform.js'
+import { besideIn } from '../../src/raft/beside/messages.js'
+import type { Message } from '../../src/raft/messages.js'
+import { minBudget } from '../../src/store/changes/footprint.js'
+import { type BatchRequest, decodeRequest } from '../../src/store/log/entry.js'
+import type { Network } from '../../streams/raft/network/network.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import type { Storage } from '../../streams/raft/storage/storage.js'
+import { decline, slice } from '../../streams/store.js'
+import type { StoreOptions } from '../../streams/store/options.js'
+import { ids, storeCluster } from './cluster.js'
+import { machinesOf } from './machines.js'
+
+/** It lists the numbers of its commands. Four of the heavy ones use up the budget of a batch, which is then split. */
+export const diary = slice({
+  name: 'diary',
+  initial: { numbers: Array<number>(), text: '' },
+  reducers: (reducer) => ({
+    noted: reducer(t.number, (draft, n) => void draft.numbers.push(n)),
+    declined: reducer(t.number, () => decline('no')),
+    heavy: reducer(t.number, (draft, n) => {
+      draft.numbers.push(n)
+      draft.text = `${n}`.padEnd(minBudget / 4, `${n},`)
+    }),
+  }),
+})
+
+type Options = Partial<StoreOptions<{ diary: typeof diary }>>
+
+const batchIn = (message: Message): BatchRequest | null => {
+  const beside = besideIn(message)
+  return beside?._tag === 'Batch' ? decodeRequest(decodeUtf8(beside.requests[0]!)) : null
+}
+
+/** Three replicas with wall clocks, whose disks take 4 ms. They are not started. */
+export const distantCluster = (roundTripMs: number, options: Options = {}, seed = 1) => {
+  const cluster = storeCluster({ diary }, { maxStateBytes: 8 * minBudget, oneWayCommits: true, lingerMs: 2, ...options }, seed)
+  const { network, scheduler } = cluster
+  const machines = machinesOf(cluster)
+  network.setFaults({ delayMs: { min: roundTripMs / 2, max: roundTripMs / 2 } })
+
+  /** The batches that followers have sent. `lose` chooses those that never arrive. */
+  const sent: BatchRequest[] = []
+  const link = { lose: (_: BatchRequest): boolean => false }
+  const arrives = (message: Message): boolean => {
+    const batch = batchIn(message)
+    if (batch !== null) sent.push(batch)
+    return batch === null || !link.lose(batch)
+  }
+  const join = network.join.bind(network)
+  network.join = (id) => {
+    const joined = join(id)
+    const watched: Network = (message$, user) => joined(message$.pipe(filter(arrives)), user)
+    return Object.assign(watched, joined)
+  }
+
+  const slowly = (disk: Storage): Storage => ({
+    open: (...given) =>
+      disk
+        .open(...given)
+        .pipe(map((opened) => ({ ...opened, write: (batch) => timer(4, scheduler).pipe(concatMap(() => opened.write(batch))) }))),
+  })
+  const disks = new Map(ids.map((id) => [id, slowly(memoryStorage(ids))]))
+  const start = (id: string, own: Options = {}) =>
+    cluster.start(id, { scheduler: machines.schedulerAt(id), storage: disks.get(id)!, ...own })
+  return { ...cluster, ...machines, start, sent, link }
+}
+
+/** The same, when each replica has a session and knows how far away the others are. */
+export const runningDistant = (...settings: Parameters<typeof distantCluster>) => {
+  const cluster = distantCluster(...settings)
+  for (const id of ids) cluster.start(id).dispatch(diary.declined(0)).outcome()
+  cluster.run(6_000)
+  cluster.sent.length = 0
+  return cluster
+}
