@@ -55,6 +55,12 @@ describe('`await close()`', () => {
   it('resolves if the fakes come after the start, and leave the monotonic time alone, as those of Node do', async () => {
     const servers = onDefaultClock()
     const leader = await firstValueFrom(leaderAmong(servers))
+    // A real timer may still ring once, and that would be enough for a close that waits for nothing.
+    for (const server of servers) if (server !== leader) server.kill()
+    void leader
+      .propose(1)
+      .result()
+      .catch(() => undefined)
     jest.useFakeTimers({ doNotFake: ['performance', 'hrtime'] })
     expect(await leader.close()).toEqual({ _tag: 'Closing' })
     for (const server of servers) server.kill()
