@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { concatMap, filter, map, timer } from 'rxjs'
+import { concatMap, delay, EMPTY, map, mergeMap, type Observable, of, timer } from 'rxjs'
 import { decodeUtf8 } from '../../src/platform.js'
 import { besideIn } from '../../src/raft/beside/messages.js'
 import type { Message } from '../../src/raft/messages.js'
@@ -19,6 +19,7 @@ export const diary = slice({
   initial: { numbers: Array<number>(), text: '' },
   reducers: (reducer) => ({
     noted: reducer(t.number, (draft, n) => void draft.numbers.push(n)),
+    written: reducer(t.string, (draft, text) => void (draft.text = text)),
     declined: reducer(t.number, () => decline('no')),
     heavy: reducer(t.number, (draft, n) => {
       draft.numbers.push(n)
@@ -41,18 +42,19 @@ export const distantCluster = (roundTripMs: number, options: Options = {}, seed 
   const machines = machinesOf(cluster)
   network.setFaults({ delayMs: { min: roundTripMs / 2, max: roundTripMs / 2 } })
 
-  /** The batches that followers have sent. `lose` chooses those that never arrive. */
+  /** The batches that followers have sent. `delayMs` holds the last one back, and Infinity loses it. */
   const sent: BatchRequest[] = []
-  const link = { lose: (_: BatchRequest): boolean => false }
-  const arrives = (message: Message): boolean => {
+  const link = { delayMs: (): number => 0 }
+  const onLink = (message: Message): Observable<Message> => {
     const batch = batchIn(message)
     if (batch !== null) sent.push(batch)
-    return batch === null || !link.lose(batch)
+    const ms = batch === null ? 0 : link.delayMs()
+    return ms === Infinity ? EMPTY : ms === 0 ? of(message) : of(message).pipe(delay(ms, scheduler))
   }
   const join = network.join.bind(network)
   network.join = (id) => {
     const joined = join(id)
-    const watched: Network = (message$, user) => joined(message$.pipe(filter(arrives)), user)
+    const watched: Network = (message$, user) => joined(message$.pipe(mergeMap(onLink)), user)
     return Object.assign(watched, joined)
   }
 

@@ -25,7 +25,9 @@ const maxSilentRounds = 60
 /** The time that voters have for their first answers. */
 const startMs = 2_000
 /** A timer that is later than this shows that the process is busy. */
-const maxLateMs = 5
+const maxLateMs = 2
+/** The first timer of a round shows how long a turn takes. The second rings when a near voter would have answered. */
+const firstWaitMs = 1
 
 /** `now` is the monotonic clock. */
 export interface Clocks extends Moment {
@@ -48,9 +50,9 @@ export interface Comparison {
   readonly firstRoundAt: number
   readonly lastRoundAt: number
   readonly lookedAt: number
-  /** The time at which the `Wait` of this round is due. Infinity once it has ended. */
+  /** The time at which the present `Wait` is due. Infinity if there is none. */
   readonly waitsUntil: number
-  /** True if the last `Wait` has ended on time. */
+  /** True if both timers of the last round were on time. */
   readonly wasFree: boolean
 }
 
@@ -71,7 +73,7 @@ export type ClockEffect =
   | Tell
   /** An answer has counted, so the verdict may have changed. */
   | { readonly _tag: 'Measured' }
-  /** Sets a timer, whose event is `Waited`. It shows whether this server could have read the answer of a near voter. */
+  /** Sets a timer, whose event is `Waited`. */
   | { readonly _tag: 'Wait'; readonly ms: number }
 
 export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks: Clocks): Transition<Comparison, ClockEffect> => {
@@ -86,7 +88,10 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
     }
     case 'Waited': {
       const lateMs = now - comparison.waitsUntil
-      return [{ ...comparison, waitsUntil: Infinity, wasFree: lateMs >= 0 && lateMs <= maxLateMs }, []]
+      const isOnTime = lateMs >= 0 && lateMs <= maxLateMs
+      const waitsUntil = comparison.lastRoundAt + longRoundTripMs
+      if (isOnTime && now < waitsUntil) return [{ ...comparison, waitsUntil }, [{ _tag: 'Wait', ms: waitsUntil - now }]]
+      return [{ ...comparison, waitsUntil: Infinity, wasFree: isOnTime }, []]
     }
     case 'ClockAsked': {
       const { from, askedAt } = event
@@ -123,8 +128,8 @@ const beginRound = (comparison: Comparison, { server, now, wallNow }: Clocks): T
   const questions = voters.filter((id) => id !== server.id).map((id) => tell(id, { _tag: 'ClockAsked', askedAt: wallNow }))
   const firstRoundAt = Math.min(comparison.firstRoundAt, now)
   return [
-    { ...comparison, samples, farAskers, round, firstRoundAt, lastRoundAt: now, waitsUntil: now + longRoundTripMs },
-    [...questions, { _tag: 'Wait', ms: longRoundTripMs }],
+    { ...comparison, samples, farAskers, round, firstRoundAt, lastRoundAt: now, waitsUntil: now + firstWaitMs },
+    [...questions, { _tag: 'Wait', ms: firstWaitMs }],
   ]
 }
 

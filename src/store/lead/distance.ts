@@ -3,7 +3,7 @@ import { quorumValue } from '../../raft/quorum.js'
 /*
  * How far away a voter is, by the round trips of the clock check. A busy process makes a round trip long too, and must
  * not pass for a distant one. So a long round trip counts only when further ones have confirmed it. Each of them must
- * be close to the shortest, and both servers must have been free: their last timer was on time.
+ * be close to the shortest, and both servers must have been free: their last timers were on time.
  */
 
 /** Below this round trip, the disk and the processor decide the latency of a command. */
@@ -37,5 +37,7 @@ export const longRoundTripTo = <Id>(
     const { leastMs, confirmations } = distanceTo(voter) ?? unknownDistance
     return leastMs >= longRoundTripMs && confirmations >= neededConfirmations ? leastMs : 0
   }
-  return Math.max(roundTripTo(leader), -quorumValue(voterSets, (voter) => -roundTripTo(voter)))
+  // `quorumValue` gives the highest value that a majority reaches, and here the lowest is wanted.
+  const toMajority = -quorumValue(voterSets, (voter) => -roundTripTo(voter))
+  return Math.max(roundTripTo(leader), toMajority)
 }

@@ -2,7 +2,7 @@ import type { Transition } from '../../transition.js'
 import { addFootprint, budgetOf, maxBudget } from '../changes/footprint.js'
 import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
 import { isOutOfOrder } from '../log/batches.js'
-import { type BatchRequest, isSameBatch } from '../log/entry.js'
+import { isSameBatch } from '../log/entry.js'
 import type { AppliedState, InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 
 /*
@@ -17,8 +17,7 @@ import type { AppliedState, InflightEntry, ReceivedBatch, SpeculativeState } fro
  *  2. a stale entry invalidates those after it, and their batches are reduced again before all others;
  *  3. the results of invalidated entries are ignored here, so one failure cannot cause the next;
  *  4. batches are reduced in the order of their arrival, and the queue is bounded for each sender;
- *  5. a batch that has overtaken one of its session is dropped, because its entry would be stale again and again. Its
- *     dispatcher sends it again, after the batch that is missing.
+ *  5. a batch that has overtaken one of its session waits for that one, because its entry would be stale.
  */
 
 export interface LeadState {
@@ -27,6 +26,8 @@ export interface LeadState {
   readonly applied: AppliedState | null
   readonly inflight: ReadonlyArray<InflightEntry>
   readonly waiting: Queue<ReceivedBatch>
+  /** The batches that have overtaken one of their session. The next one of that session frees them. */
+  readonly early: ReadonlyArray<ReceivedBatch>
   /** The size of the waiting batches, by the server that sent them. */
   readonly queuedBytes: ReadonlyMap<string, number>
   /** Backpressure: no batch is reduced while the entries in flight have this many bytes. */
@@ -66,6 +67,9 @@ const commandsPerRun = 64
 
 const maxInflightEntries = 1_024
 
+/** That is enough for seven servers. Beyond it the oldest go, and their dispatchers send them again. */
+const maxEarlyBatches = 64
+
 /** Load shedding: beyond this, the largest waiting batch of a server is dropped. Its dispatcher sends it again. */
 export const maxQueuedBytes = ({ applied }: Pick<LeadState, 'applied'>): number => 2 * (applied === null ? maxBudget : budgetOf(applied))
 
@@ -79,6 +83,7 @@ export const initialLeadState = (maxInflightBytes: number): LeadState => ({
   applied: null,
   inflight: [],
   waiting: queueOf([]),
+  early: [],
   queuedBytes: new Map(),
   maxInflightBytes,
 })
@@ -93,7 +98,7 @@ export const stepLead = (state: LeadState, event: LeadEvent): Next => {
         ? [requeue({ ...state, phase: idle, applied: null }, phase.requests), [{ _tag: 'Cancel' }]]
         : [{ ...state, applied: null }, []]
     case 'Requested':
-      return startNextRun(enqueueBounded(state, event.request), [])
+      return startNextRun(freeEarly(enqueueBounded(state, event.request), event.request), [])
     case 'Reduced': {
       const proposals = event.entries.map((entry): LeadEffect => ({ _tag: 'Propose', entry }))
       return startNextRun(requeue({ ...state, phase: idle, inflight: [...inflight, ...event.entries] }, event.rest), proposals)
@@ -116,22 +121,28 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
   if (!isFree || applied === null || waiting.size === 0 || !hasRoom(state, applied)) return [state, effects]
   const all = itemsOf(waiting)
   const requests: ReceivedBatch[] = []
-  const hasInFlight = (test: (batch: BatchRequest) => boolean): boolean =>
-    requests.some(({ batch }) => test(batch)) || inflight.some(({ request }) => test(request.batch))
+  const isInFlight = ({ batch }: ReceivedBatch): boolean =>
+    requests.some((other) => isSameBatch(other.batch, batch)) || inflight.some(({ request }) => isSameBatch(request.batch, batch))
+  const followsOneInFlight = (next: ReceivedBatch): boolean =>
+    requests.some((other) => follows(next, other)) || inflight.some(({ request, reduced }) => reduced !== null && follows(next, request))
+  let { early } = state
   let taken = 0
   let commands = 0
   for (; taken < all.length && commands < commandsPerRun; taken++) {
     const request = all[taken]!
-    const { batch } = request
     // The entry in flight also answers this duplicate.
-    if (hasInFlight((other) => isSameBatch(other, batch))) continue
-    if (isOutOfOrder(applied, batch) && !hasInFlight((other) => follows(batch, other))) continue
+    if (isInFlight(request)) continue
+    if (isOutOfOrder(applied, request.batch) && !followsOneInFlight(request)) {
+      early = [...early.filter(({ batch }) => !isSameBatch(batch, request.batch)), request].slice(-maxEarlyBatches)
+      continue
+    }
     requests.push(request)
-    commands += Math.max(1, batch.commands.length)
+    commands += Math.max(1, request.batch.commands.length)
   }
   const rest: LeadState = {
     ...state,
     waiting: queueOf(all.slice(taken)),
+    early,
     queuedBytes: adjustQueuedBytes(state.queuedBytes, all.slice(0, taken), -1),
   }
   if (requests.length === 0) return [rest, effects]
@@ -141,8 +152,15 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
   ]
 }
 
-const follows = (batch: BatchRequest, other: BatchRequest): boolean =>
+const follows = ({ batch }: ReceivedBatch, { batch: other }: ReceivedBatch): boolean =>
   batch.session === other.session && batch.serial === other.serial + other.commands.length
+
+/** Queues the early batches of this batch's session behind it, in their order. */
+const freeEarly = (state: LeadState, { batch: { session } }: ReceivedBatch): LeadState => {
+  const freed = state.early.filter(({ batch }) => batch.session === session).sort((a, b) => a.batch.serial - b.batch.serial)
+  if (freed.length === 0) return state
+  return freed.reduce(enqueueBounded, { ...state, early: state.early.filter((request) => !freed.includes(request)) })
+}
 
 /** The parts of a large change must follow each other, so nothing is proposed behind them. */
 const hasRoom = ({ inflight, maxInflightBytes }: LeadState, applied: SpeculativeState): boolean =>

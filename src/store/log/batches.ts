@@ -82,8 +82,8 @@ export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchK
 }
 
 /**
- * The last batch of a session, which may have ended. Undefined if the replica has no record of the session. Ask only
- * about a batch that travels alone, such as that of a page: of several in flight, this finds the oldest.
+ * The last batch of a session, which may have ended. Of several batches in flight, this finds the oldest. Undefined if
+ * the replica has no record of the session.
  */
 export const findLastBatch = ({ clients, receipts }: ReplicaState, id: number): LastBatch | undefined => {
   const session = sessionId(id)

@@ -39,7 +39,7 @@ const Outcomes = shape.intersection([
 ])
 type Outcomes = shape.TypeOf<typeof Outcomes>
 
-/** The last batch of a session. No batch with a higher serial is applied. */
+/** The last batch of a session that sends none ahead, such as a page's. No batch with a higher serial is applied. */
 export interface LastBatch {
   /** Its first serial. -1 if the session has had no batch. */
   readonly serial: number

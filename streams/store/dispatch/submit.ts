@@ -61,12 +61,8 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   /** The batches without a result, by their sessions. Three subscriptions serve them all. */
   const waiting = new Map<number, ReadonlyArray<Submission>>()
   const all = (): ReadonlyArray<Submission> => [...waiting.values()].flat()
+  const unanswered = { bytes: 0 }
   let route: Route | null = null
-  const unanswered: Unanswered = {
-    bytes: 0,
-    behind: ({ session, serial }) =>
-      (waiting.get(session) ?? []).filter(({ batch }) => batch.oldest !== undefined && batch.serial > serial),
-  }
 
   route$.subscribe((next) => {
     route = next
@@ -110,14 +106,6 @@ const whenLinksAreClear = ({ roundTrip$ = NEVER, resendMs, scheduler }: SubmitOp
     skip(1),
   )
 
-/** What a batch knows of the others that have no result. */
-interface Unanswered {
-  /** Their size. They all use one link. */
-  bytes: number
-  /** Those that were sent ahead while this batch was in flight, in their order. */
-  readonly behind: (batch: BatchKey) => ReadonlyArray<Submission>
-}
-
 /** One batch on its way into the log. */
 class Submission {
   /** The term of the first leader that was sent the batch. */
@@ -133,7 +121,8 @@ class Submission {
     private readonly subscriber: Subscriber<ExecutionResult>,
     private readonly onAttempt: OnAttempt | undefined,
     private readonly options: SubmitOptions,
-    private readonly unanswered: Unanswered,
+    /** The size of all batches without a result. They share one link. */
+    private readonly unanswered: { bytes: number },
   ) {
     subscriber.add(() => (unanswered.bytes -= this.#bytes))
   }
@@ -153,20 +142,12 @@ class Submission {
     this.unanswered.bytes += bytes - this.#bytes
     this.#bytes = bytes
     const onLinkMs = uploadMs?.(route.leader, this.unanswered.bytes) ?? 0
-    this.#afterUpload = () => this.#wait(timer(resendMs << Math.min(tries, 3), scheduler), () => this.#resend(route, tries + 1))
+    this.#afterUpload = () => this.#wait(timer(resendMs << Math.min(tries, 3), scheduler), () => this.send(route, tries + 1))
     // The usual wait covers a short upload.
     if (2 * onLinkMs > resendMs) this.#wait(merge(timer(onLinkMs, scheduler), whenLinksAreClear(this.options)), () => this.endUpload())
     else this.endUpload()
     onAttempt?.(true)
     send(route.leader, text, batch.preconditions)
-  }
-
-  /**
-   * If the batch was lost, the leader has dropped those behind it. They go with it, because each new batch would
-   * overtake one that waits for its own timer, and be dropped in turn.
-   */
-  #resend(route: Route, tries: number): void {
-    for (const submission of [this, ...this.unanswered.behind(this.batch)]) submission.send(route, tries)
   }
 
   /** The batch has had its time on the link, or has left the link, or the link has broken. */

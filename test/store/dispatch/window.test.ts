@@ -6,7 +6,7 @@ import { oldestPeerVersion } from '../../../src/raft/state/version.js'
 import { emptyOutbox, type OutboxEvent, type OutboxState, type QueuedCommand, stepOutbox } from '../../../src/store/dispatch/outbox.js'
 import { poisonProblem } from '../../../src/store/log/attempts.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import { slice } from '../../../streams/store.js'
+import { type Command, slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { distantWrites } from '../../harnesses/mutations/scenarios/distantWrites.js'
 import { record } from '../../kv/server/cluster.js'
@@ -21,7 +21,7 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) =
 const tagsOf = (ends: ReadonlyArray<ReadonlyArray<{ readonly _tag: string }>>) => ends.map(([end]) => end?._tag)
 
 /** Dispatches the numbers from 1 on, one each 10 ms. */
-const steadily = ({ run }: Cluster, at: Replica, count: number, commandOf = (n: number) => diary.noted(n)) =>
+const steadily = ({ run }: Cluster, at: Replica, count: number, commandOf: (n: number) => Command = diary.noted) =>
   upTo(count).map((n) => {
     const { values } = record(at.dispatch(commandOf(n)))
     run(10)
@@ -53,7 +53,7 @@ describe('with a round trip of 40 ms', () => {
 
   it('a replica sends four batches in a round trip, and has at most ten in flight', () => {
     const cluster = runningDistant(40)
-    cluster.link.lose = () => true
+    cluster.link.delayMs = () => Infinity
     for (const n of upTo(200)) {
       record(cluster.followers()[0]!.dispatch(diary.noted(n)))
       cluster.run(1)
@@ -67,6 +67,13 @@ describe('with a round trip of 40 ms', () => {
     for (const n of upTo(3_000)) follower.dispatch(diary.declined(n)).outcome()
     cluster.run(1_000)
     expect([cluster.sent.length, countAhead(cluster)]).toEqual([3, 0])
+  })
+
+  it('nor does a large command follow a small one', () => {
+    const cluster = runningDistant(40)
+    steadily(cluster, cluster.followers()[0]!, 2, (n) => diary.written('x'.repeat(n === 1 ? 1 : 300_000)))
+    cluster.run(1_000)
+    expect([cluster.sent.length, countAhead(cluster)]).toEqual([2, 0])
   })
 
   it('the optimistic state has each command once', () => {
@@ -91,15 +98,18 @@ describe('one batch is in flight', () => {
   })
 
   it.each([
-    ['the follower is', ['n2']],
-    ['the others are', ['n1', 'n3']],
-    ['all are', ids],
-  ])('if %s busy from the start, and near', (_, busy) => {
+    ['the follower has', 40, ['n2']],
+    ['the others have', 40, ['n1', 'n3']],
+    ['all have', 40, ids],
+    ['the follower has', 12, ['n2']],
+    ['the others have', 10, ['n1', 'n3']],
+    ['all have', 5, ids],
+  ])('if the replicas are near, and %s turns of %d ms from the start', (_, leastMs, busy) => {
     const cluster = distantCluster(2)
     const random = seededRandom(3)
     for (const id of busy)
       cluster.scheduler.schedule(function () {
-        const turnMs = 40 + Math.floor(4 * random())
+        const turnMs = leastMs + Math.floor(2 * random())
         cluster.freeze(id, turnMs)
         this.schedule(undefined, turnMs + 2)
       })
@@ -147,17 +157,26 @@ describe('the batches behind the first one', () => {
   it('wait for it if it is lost, although it would change nothing', () => {
     const cluster = runningDistant(40)
     const follower = cluster.followers()[0]!
-    cluster.link.lose = () => cluster.sent.length === 1
-    const ends = steadily(cluster, follower, 5, (n) => (n === 1 ? diary.declined(n) : diary.noted(n)) as never)
+    cluster.link.delayMs = () => (cluster.sent.length === 1 ? Infinity : 0)
+    const ends = steadily(cluster, follower, 5, (n) => (n === 1 ? diary.declined(n) : diary.noted(n)))
     cluster.run(200)
     expect(cluster.leader().getState().diary.numbers).toEqual([])
     cluster.run(500)
     expect(tagsOf(ends)).toEqual(['Declined', 'Reduced', 'Reduced', 'Reduced', 'Reduced'])
   })
 
-  it('are sent again with it, so one loss delays no later command', () => {
+  it('wait at the leader if they overtake it, and are not sent again', () => {
     const cluster = runningDistant(40)
-    cluster.link.lose = () => cluster.sent.length === 5
+    const follower = cluster.followers()[0]!
+    cluster.link.delayMs = () => (cluster.sent.length === 1 ? 25 : 0)
+    steadily(cluster, follower, 5)
+    cluster.run(100)
+    expect([follower.getState().diary.numbers, cluster.sent.length]).toEqual([upTo(5), 5])
+  })
+
+  it('catch up after its loss, which delays no later command', () => {
+    const cluster = runningDistant(40)
+    cluster.link.delayMs = () => (cluster.sent.length === 5 ? Infinity : 0)
     expect(Math.max(...latencies(cluster, cluster.followers()[0]!, 1_500).slice(-100))).toBeLessThan(110)
   })
 
@@ -191,7 +210,7 @@ describe('the batches behind the first one', () => {
     const ends = steadily(cluster, follower, 5)
     cluster.run(100)
     if (expires) internalsOfStore(leader).execute({ _tag: 'Expire', unusedSince: 1e9, limit: 1e9 }).subscribe()
-    steadily(cluster, leader, 100, (n) => diary.declined(n) as never)
+    steadily(cluster, leader, 100, (n) => diary.declined(n))
     cluster.network.heal()
     cluster.run(5_000)
     expect([countAhead(cluster) > 0, tagsOf(ends), follower.getState().diary.numbers]).toEqual([true, Array(5).fill(tag), upTo(5)])

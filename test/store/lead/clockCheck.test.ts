@@ -12,7 +12,7 @@ const answered = (voter: NodeId, askedAt: number, answeredAt: number): ClockEven
   from(voter, { _tag: 'ClockAnswered', askedAt, answeredAt })
 const round = (askedAt: number): ReadonlyArray<ClockEffect> => [
   ...[n2, n3].map((to) => tell(to, { _tag: 'ClockAsked', askedAt })),
-  { _tag: 'Wait', ms: 10 },
+  { _tag: 'Wait', ms: 1 },
 ]
 const measured: ReadonlyArray<ClockEffect> = [{ _tag: 'Measured' }]
 
@@ -55,12 +55,13 @@ it.each<[string, ReadonlyArray<Timed>, ReadonlyArray<ClockEffect>, string]>([
 const waited: ClockEvent = { _tag: 'Waited' }
 
 it.each<[string, ReadonlyArray<Timed>, number, boolean]>([
-  ['before its first timer', [first], 5, false],
-  ['after a timer that was on time', [first, [waited, 15]], 500, true],
-  ['after a late timer', [first, [waited, 16]], 500, false],
-  ['while its next timer is not late', [first, [waited, 10], [traffic, 100]], 115, true],
-  ['while its next timer is late', [first, [waited, 10], [traffic, 100]], 116, false],
-  ['after the timer of an earlier round', [first, [traffic, 100], [waited, 100]], 101, false],
+  ['before its second timer', [first, [waited, 1]], 5, false],
+  ['after two timers that were on time', [first, [waited, 3], [waited, 12]], 500, true],
+  ['after a late first timer', [first, [waited, 10]], 500, false],
+  ['after a late second timer', [first, [waited, 1], [waited, 13]], 500, false],
+  ['while its next timer is not late', [first, [waited, 1], [waited, 10], [traffic, 100]], 103, true],
+  ['while its next timer is late', [first, [waited, 1], [waited, 10], [traffic, 100]], 104, false],
+  ['after the timer of an earlier round', [first, [traffic, 100], [waited, 100], [waited, 101]], 102, false],
 ])('an answer says whether its server is free, %s', (_, events, now, isFree) => {
   const answer = tell(n2, { _tag: 'ClockAnswered', askedAt: 3, answeredAt: now, ...(isFree && { isFree }) })
   expect(play([...events, [asked(3), now]]).effects).toEqual([answer])

@@ -19,13 +19,13 @@ const sharing = () => {
   cluster.run(100)
   const { session } = registered.values[0]!.result as { session: number }
   /** The answer to the same batch. */
-  return (id: string, isRetry: boolean): string => {
+  return (id: string, isRetry: boolean, fields = {}): string => {
     const context = {
       store,
       options: { scheduler: cluster.scheduler },
       access: { whyNot: () => null },
     } as unknown as PagesContext
-    const entry = { _tag: 'Reduce' as const, session, serial: 0, commands: [notes.added('text')] }
+    const entry = { _tag: 'Reduce' as const, session, serial: 0, commands: [notes.added('text')], ...fields }
     const propose = { _tag: 'Propose' as const, entry, proof: proofOf('key', session, id), isRetry }
     const answers = record(answerProposal(propose, { id }, { session, feed: { confirm: () => undefined } }, context))
     cluster.run(100)
@@ -40,6 +40,11 @@ it.each([
 ])('%s does not get the answer to an equal batch', (_, user, isRetry) => {
   const propose = sharing()
   expect([propose('ben', false), propose(user, isRetry)]).toEqual(['Reduced', 'UnknownSession'])
+})
+
+it('a page cannot send a batch ahead, so its session keeps one answer', () => {
+  const propose = sharing()
+  expect([propose('ben', false, { serial: 5, oldest: 0 }), propose('ben', true)]).toEqual(['Reduced', 'SerialAnswered'])
 })
 
 it('the retry of the same user gets its answer', () => {

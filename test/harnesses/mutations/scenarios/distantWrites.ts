@@ -1,4 +1,4 @@
-import { NEVER } from 'rxjs'
+import { NEVER, tap } from 'rxjs'
 import { last, record } from '../../../kv/server/cluster.js'
 import { ids } from '../../../store/cluster.js'
 import { diary, runningDistant } from '../../../store/distantCluster.js'
@@ -12,8 +12,13 @@ interface Call {
   /** The replica that has dispatched it, in one of its lives. */
   readonly at: object
   readonly hasKey: boolean
+  readonly isBound: boolean
+  readonly signal: AbortSignal
   readonly ends: ReadonlyArray<{ readonly _tag: string; readonly index?: number }>
 }
+
+/** The replicas that run the work of a leader at this moment. */
+const working = new WeakSet<object>()
 
 const faults = ['loss', 'cut', 'transfer', 'kill', 'work', 'none'] as const
 
@@ -23,8 +28,9 @@ const begin = (fault: (typeof faults)[number], cluster: Cluster, random: () => n
   const leader = ids.find((id) => last(store(id).raft.role$) === 'Leader') ?? ids[0]!
   const id = random() < 0.6 ? leader : ids[Math.floor(3 * random())]!
   if (fault === 'work') {
-    const work = store(leader).whileLeading(NEVER).subscribe()
-    const cut = cluster.scheduler.schedule(() => network.isolate(leader), 1_200 * random())
+    const at = store(leader)
+    const work = at.whileLeading(NEVER.pipe(tap({ subscribe: () => working.add(at), finalize: () => working.delete(at) }))).subscribe()
+    const cut = cluster.scheduler.schedule(() => network.isolate(leader), 600 * random())
     return () => [work, cut].forEach((one) => one.unsubscribe())
   }
   if (fault === 'loss') network.setFaults({ loss: 0.05, duplication: 0.05, reordering: 0.05 })
@@ -49,7 +55,9 @@ const load = ({ store, run, scheduler }: Cluster, random: () => number, calls: C
       const key = random() < 0.2 ? { idempotencyKey: `k${n}` } : {}
       const abort = new AbortController()
       if (random() < 0.1) scheduler.schedule(() => abort.abort(), 100 * random())
-      calls.push({ n, at, hasKey: 'idempotencyKey' in key, ends: record(at.dispatch(command, { ...key, signal: abort.signal })).values })
+      const { signal } = abort
+      const isBound = working.has(at)
+      calls.push({ n, at, hasKey: 'idempotencyKey' in key, isBound, signal, ends: record(at.dispatch(command, { ...key, signal })).values })
       if ('idempotencyKey' in key) scheduler.schedule(() => void record(anyStore().dispatch(command, key)), 200 * random())
     }
     run(10)
@@ -59,7 +67,7 @@ const load = ({ store, run, scheduler }: Cluster, random: () => number, calls: C
 /** A store with a round trip of 40 ms, whose replicas send batches ahead, under one fault after the other. */
 export const distantWrites: Scenario = {
   name: 'distant writes',
-  checks: ['applied once', 'applied in order', 'true endings', 'batches are sent ahead'],
+  checks: ['applied once', 'applied in order', 'true endings', 'bound to its term', 'batches are sent ahead'],
   run: (seed) => {
     const { say, violations } = findings()
     const random = seededRandom(spread(seed))
@@ -72,13 +80,17 @@ export const distantWrites: Scenario = {
       end()
       cluster.network.heal()
     }
-    cluster.run(10_000)
+    cluster.run(6_000)
 
     const { numbers } = cluster.store('n1').getState().diary
     if (new Set(numbers).size < numbers.length) say('applied once', `the state has ${numbers.join()}`)
     if (!cluster.sent.some(({ oldest }) => oldest !== undefined)) say('batches are sent ahead', 'no follower has sent one')
-    for (const { n, hasKey, ends } of calls) {
+    const passedOn = new Set(cluster.sent.flatMap(({ commands }) => commands.map(({ payload }) => payload)))
+    for (const { n, at, hasKey, isBound, signal, ends } of calls) {
       const tag = ends[0]?._tag
+      if (isBound && !hasKey && passedOn.has(n)) say('bound to its term', `${n} was sent to another leader`)
+      const mayBeUnknown = signal.aborted || !ids.some((id) => cluster.store(id) === at)
+      if (tag === 'Indeterminate' && !mayBeUnknown) say('true endings', `${n} is Indeterminate without a reason`)
       const mayBeApplied = tag === 'Reduced' || tag === 'Indeterminate' || hasKey
       const isTrue = numbers.includes(n) ? mayBeApplied : tag !== 'Reduced'
       if (tag === undefined || tag === 'Threw' || !isTrue) say('true endings', `${n} has ended as ${tag}`)
