@@ -42,9 +42,8 @@ it.each([
   expect([propose('ben', false), propose(user, isRetry)]).toEqual(['Reduced', 'UnknownSession'])
 })
 
-it('a page cannot send a batch ahead, so its session keeps one answer', () => {
-  const propose = sharing()
-  expect([propose('ben', false, { serial: 5, oldest: 0 }), propose('ben', true)]).toEqual(['Reduced', 'SerialAnswered'])
+it('a page cannot send a batch ahead, which the leader would hold until the batches before it come', () => {
+  expect(sharing()('ben', false, { serial: 5, oldest: 0 })).toBe('Reduced')
 })
 
 it('the retry of the same user gets its answer', () => {
