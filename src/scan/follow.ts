@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
+import { concatBytes } from '../bytes.js'
 import { annotationIn, contentIn, hasKey, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
-import { concatBytes } from '../values/rows/byteLines.js'
 import { applyDelta } from '../values/delta.js'
 import { isBytes } from '../values/plain.js'
 import { type Annotation, readAnnotation, type Verdict } from './annotation.js'

@@ -1,6 +1,6 @@
+import { concatBytes } from '../bytes.js'
 import { isBuffer } from '../platform.js'
 import { type FormatRules, supports } from './formats.js'
-import { concatBytes } from './rows/byteLines.js'
 import { copyOfBytes } from './bytes.js'
 import { findMatches, type Leaf } from './matches.js'
 import { isBytes } from './plain.js'

@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { concatBytes } from '../../bytes.js'
 import { usesPerIndex } from '../codec.js'
 import type { Edit } from '../edit.js'
 import { leapTo } from '../histories.js'
@@ -34,7 +35,7 @@ export function* taking(draft: Draft, command: TakeCopy): TimeSliced<ReadonlyArr
     note(draft, { ...incoming, chunks, hash })
     return []
   }
-  const decoded = decodePiece(joined(chunks))
+  const decoded = decodePiece(concatBytes(chunks))
   if (either.isLeft(decoded)) return null
   const piece = decoded.right
   if (!(piece.from.nextKey === null ? fitsChanges : fitsKeys)(draft, incoming, piece)) return null
@@ -58,13 +59,6 @@ const note = (draft: Draft, incoming: Incoming): void => {
 }
 
 const lengthOf = (chunks: ReadonlyArray<Uint8Array>): number => chunks.reduce((sum, { length }) => sum + length, 0)
-
-const joined = (chunks: ReadonlyArray<Uint8Array>): Uint8Array => {
-  if (chunks.length === 1) return chunks[0]!
-  const whole = new Uint8Array(lengthOf(chunks))
-  chunks.reduce((at, chunk) => (whole.set(chunk, at), at + chunk.length), 0)
-  return whole
-}
 
 const fitsKeys = (draft: Draft, { prefix, position }: Incoming, { from, to, kvs, history }: Piece): boolean => {
   const isNext = from.nextKey === (position === null ? prefix : position.nextKey) && to.revision === (position ?? to).revision

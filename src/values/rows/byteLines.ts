@@ -1,3 +1,4 @@
+import { concatBytes } from '../../bytes.js'
 import { decodeUtf8 } from '../../platform.js'
 import { linesOf } from './lines.js'
 
@@ -19,11 +20,4 @@ export function* linesOfBytes(pieces: ReadonlyArray<Uint8Array>): Generator<stri
     }
     if (start < data.length) begun.push(data.subarray(start))
   }
-}
-
-export const concatBytes = (pieces: ReadonlyArray<Uint8Array>): Uint8Array => {
-  if (pieces.length === 1) return pieces[0]!
-  const whole = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0))
-  pieces.reduce((at, piece) => (whole.set(piece, at), at + piece.length), 0)
-  return whole
 }

@@ -1,4 +1,5 @@
 import { constants, gunzipSync, gzipSync } from 'node:zlib'
+import { concatBytes } from '../../../src/bytes.js'
 import { crc32 } from '../../../src/crc32.js'
 import { atOnce, type TimeSliced } from '../../../src/service/timeSlices.js'
 import {
@@ -21,7 +22,6 @@ import {
   type SegmentSummary,
 } from '../../../src/store/archive/names.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { concatBytes } from '../../../src/values/rows/byteLines.js'
 import { inPieces } from '../../store/log/snapshots.js'
 import { randomHex } from '../../raft/storage/disk/randomHex.js'
 import { describeThrown } from '../../base/text/thrown.js'

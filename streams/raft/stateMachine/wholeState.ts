@@ -1,4 +1,5 @@
 import { concat, defer, finalize, map, type Observable, of, repeat, type SchedulerLike, subscribeOn, takeWhile, toArray } from 'rxjs'
+import { joinIntoCopy } from '../../../src/bytes.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Snapshot } from '../storage/storage.js'
 import type { OpenStateMachine } from './durableStateMachine.js'
@@ -33,16 +34,6 @@ export const wholeState = (
       map(({ value }) => new Uint8Array(checkedPiece(value))),
       finalize(() => void iterator?.return?.()),
       toArray(),
-      map((pieces) => ({ index, data: joined(pieces) })),
+      map((pieces) => ({ index, data: joinIntoCopy(pieces) })),
     )
   })
-
-const joined = (pieces: ReadonlyArray<Uint8Array>): Uint8Array => {
-  const data = new Uint8Array(pieces.reduce((size, { length }) => size + length, 0))
-  let offset = 0
-  for (const piece of pieces) {
-    data.set(piece, offset)
-    offset += piece.length
-  }
-  return data
-}

@@ -1,8 +1,8 @@
 import * as t from 'io-ts'
+import { joinIntoCopy } from '../../../../src/bytes.js'
 import { Incarnation } from '../../../../src/raft/ids.js'
 import { Run } from '../../../../src/raft/state/runs.js'
 import { unlessThrown } from '../../../../src/thrown.js'
-import { joined } from './piece.js'
 
 /*
  * The bytes that pieces carry:
@@ -56,7 +56,7 @@ const maxEnvelopeBytes = 4_096
 
 export const encodeParcel = ({ envelope, content }: Parcel): Uint8Array => {
   const json = Buffer.from(JSON.stringify(envelope))
-  return joined([lengthOf(json.length), json, content])
+  return joinIntoCopy([lengthOf(json.length), json, content])
 }
 
 const lengthOf = (length: number): Uint8Array => {
@@ -66,7 +66,7 @@ const lengthOf = (length: number): Uint8Array => {
 }
 
 export const bundleOf = (parcels: ReadonlyArray<Uint8Array>): Uint8Array =>
-  joined([lengthOf(0), ...parcels.flatMap((parcel) => [lengthOf(parcel.length), parcel])])
+  joinIntoCopy([lengthOf(0), ...parcels.flatMap((parcel) => [lengthOf(parcel.length), parcel])])
 
 /** The length of a bundle of `count` parcels whose lengths add up to `bytes`. */
 export const bundledLength = (count: number, bytes: number): number => lengthBytes * (count + 1) + bytes

@@ -74,14 +74,3 @@ export const pieceIn = ({ buffer, byteOffset, length }: Uint8Array): Piece | nul
   const parts = { link: bytes.subarray(0, at), header: bytes.subarray(0, at + placeBytes), body: bytes.subarray(at + placeBytes) }
   return { isSealed: format === formats.sealed, cluster, from, to, ...place, ...parts }
 }
-
-/** One array that shares its memory with nothing, so that its receiver may keep or transfer it. */
-export const joined = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
-  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
-}

@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
-import { joined, type Place } from './piece.js'
+import { joinIntoCopy } from '../../../../src/bytes.js'
+import type { Place } from './piece.js'
 
 /*
  * An entry of the log cannot be split, so Raft could only send all pieces of a long message again, and would lose one
@@ -97,7 +98,7 @@ export class Reassembly<L extends Link> {
     this.bytes += body.length + overheadBytes
     if (bodies.size === count) {
       this.drop(parcel)
-      return joined(Array.from({ length: count }, (_, i) => bodies.get(i)!))
+      return joinIntoCopy(Array.from({ length: count }, (_, i) => bodies.get(i)!))
     }
     while (this.bytes > this.maxBytes || this.unfinished.length > maxUnfinished) this.drop(this.unfinished[0]!)
     return null

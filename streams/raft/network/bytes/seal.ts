@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
+import { joinIntoCopy } from '../../../../src/bytes.js'
 import type { Secrets } from '../../../base/tls/secret.js'
-import { joined, type Piece } from './piece.js'
+import type { Piece } from './piece.js'
 
 /*
  * AES-256-GCM. HKDF makes the key from the secret and the link, which names the cluster, the sender, the receiver and
@@ -31,9 +32,9 @@ export class Seal {
   /** A whole piece, under the first secret. */
   close(header: Buffer, number: number, body: Uint8Array): Uint8Array {
     const [key] = this.keysFor(number)
-    if (key === undefined) return joined([header, body])
+    if (key === undefined) return joinIntoCopy([header, body])
     const sealing = createCipheriv(cipher, key, ivOf(number)).setAAD(header)
-    return joined([header, sealing.update(body), sealing.final(), sealing.getAuthTag()])
+    return joinIntoCopy([header, sealing.update(body), sealing.final(), sealing.getAuthTag()])
   }
 
   /** A copy of the piece's body; null if none of the secrets has sealed this piece. */

@@ -1,4 +1,5 @@
 import { defer, EMPTY, type Observable, of } from 'rxjs'
+import { joinIntoCopy } from '../../../../src/bytes.js'
 import type { StoreSnapshot } from '../../../../src/raft/effect.js'
 import { InvariantViolation } from '../../../../src/raft/error.js'
 import type { SnapshotRef } from '../../../../src/raft/ids.js'
@@ -49,7 +50,7 @@ export class MemorySnapshots {
     if (snapshot === undefined || offset > snapshot.size)
       throw new InvariantViolation('what is read of a snapshot is stored', `snapshot ${ref} from byte ${offset}`)
     const [only] = snapshot.pieces
-    if (snapshot.pieces.length > 1 || only === undefined) snapshot.pieces.splice(0, snapshot.pieces.length, joined(snapshot))
+    if (snapshot.pieces.length > 1 || only === undefined) snapshot.pieces.splice(0, snapshot.pieces.length, joinIntoCopy(snapshot.pieces))
     return snapshot.pieces[0]!.subarray(offset, offset + maxBytes)
   }
 
@@ -61,14 +62,4 @@ export class MemorySnapshots {
     snapshot.pieces.push(data)
     snapshot.size += data.length
   }
-}
-
-const joined = ({ pieces, size }: { readonly pieces: ReadonlyArray<Uint8Array>; readonly size: number }): Uint8Array => {
-  const whole = new Uint8Array(size)
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.length
-  }
-  return whole
 }
