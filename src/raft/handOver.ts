@@ -1,3 +1,4 @@
+import { doubled } from '../doubled.js'
 import { type Condition, meaningOf, meanings, ranks } from './conditions.js'
 import type { NodeId } from './ids.js'
 import { timeoutsOf } from './lag.js'
@@ -35,7 +36,7 @@ export const withAttempt = (attempts: Attempts, to: NodeId, now: number): Attemp
 })
 
 /** The pause after this many attempts. An unable leader serves nothing meanwhile, so its pauses stay short. */
-const pauseMs = (count: number, isUnable: boolean): number => Math.min(1_000 * 2 ** (count - 1), isUnable ? 5_000 : 30_000)
+const pauseMs = (count: number, isUnable: boolean): number => doubled(count, { min: 1_000, max: isUnable ? 5_000 : 30_000 })
 
 /** The facts from which a leader decides. */
 export interface Situation {

@@ -1,3 +1,4 @@
+import { doubled } from '../../doubled.js'
 import type { Grace } from '../../raft/electionWait.js'
 import { firstGraceMs, maxGraceMs } from '../../service/grace.js'
 import { type FormatRules, supports } from '../../values/formats.js'
@@ -62,7 +63,7 @@ export const blockingMs = 150
 export const commitNoticeMs = 5
 
 /** The wait for a leader whose work was marked in this many terms. It doubles with each. */
-export const graceAfter = (terms: number): number => Math.min(firstGraceMs * 2 ** (terms - 1), maxGraceMs)
+export const graceAfter = (terms: number): number => doubled(terms, { min: firstGraceMs, max: maxGraceMs })
 
 export const findMarker = (markers: ReadonlyArray<AttemptMarker>, batch: BatchName): AttemptMarker | undefined =>
   markers.find(({ session, serial }) => session === batch.session && serial === batch.serial)

@@ -15,6 +15,7 @@ import {
   throwIfEmpty,
   timer,
 } from 'rxjs'
+import { doubled } from '../../../src/doubled.js'
 import { type Signal, whenAborted } from '../../base/abort.js'
 import type { SinkCallOptions } from './sink.js'
 
@@ -88,7 +89,7 @@ export const callPatiently = <T>({ scheduler, signal, onRetry }: Patience, reque
     failedAt ??= scheduler.now()
     if (scheduler.now() - failedAt >= retryForMs || (isLasting(error) && count > retriesOfLasting)) return throwError(() => error)
     onRetry?.(error)
-    return timer(Math.min(pauseMs.max, pauseMs.min * 2 ** (count - 1)), scheduler)
+    return timer(doubled(count, pauseMs), scheduler)
   }
   return unlessAborted(signal, attempt(scheduler, request).pipe(retry({ delay })))
 }

@@ -15,6 +15,7 @@ import {
   takeWhile,
   timer,
 } from 'rxjs'
+import { doubled } from '../../../src/doubled.js'
 import { type ClockReading, trackClock } from '../../../src/store/archive/retention.js'
 import { stepWriter, type WriterEffect, type WriterEvent } from '../../../src/store/archive/writer.js'
 import {
@@ -77,7 +78,7 @@ const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskConte
   const soonMs = Math.min(pruneSoonMs, intervalMs)
   const pruner = new Pruner(context, keepMs)
   let failures = 0
-  const pauseMs = (): number => (failures === 0 ? intervalMs : Math.min(intervalMs, soonMs * 2 ** (failures - 1)))
+  const pauseMs = (): number => (failures === 0 ? intervalMs : doubled(failures, { min: soonMs, max: intervalMs }))
   return timer(soonMs, scheduler).pipe(
     filter(() => ownsNewestBase(state$.value) && !leavesRetentionToLeader(state$.value) && mayPrune()),
     exhaustMap(() => {

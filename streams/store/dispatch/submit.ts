@@ -11,6 +11,7 @@ import {
   take,
   timer,
 } from 'rxjs'
+import { doubled } from '../../../src/doubled.js'
 import { utf8Length } from '../../../src/platform.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type BatchKey, encodeRequest, hashOfBatch, isSameBatch } from '../../../src/store/log/entry.js'
@@ -142,7 +143,8 @@ class Submission {
     this.unanswered.bytes += bytes - this.#bytes
     this.#bytes = bytes
     const onLinkMs = uploadMs?.(route.leader, this.unanswered.bytes) ?? 0
-    this.#afterUpload = () => this.#wait(timer(resendMs << Math.min(tries, 3), scheduler), () => this.send(route, tries + 1))
+    this.#afterUpload = () =>
+      this.#wait(timer(doubled(tries + 1, { min: resendMs, max: 8 * resendMs }), scheduler), () => this.send(route, tries + 1))
     // The usual wait covers a short upload.
     if (2 * onLinkMs > resendMs) this.#wait(merge(timer(onLinkMs, scheduler), whenLinksAreClear(this.options)), () => this.endUpload())
     else this.endUpload()

@@ -1,4 +1,5 @@
 import { catchError, concatMap, finalize, type MonoTypeOperatorFunction, type Observable, race, retry, take, throwError } from 'rxjs'
+import { doubled } from '../../../../src/doubled.js'
 import { isFull } from './errors.js'
 import { type Notify, notifyOfWait } from './notice.js'
 
@@ -15,7 +16,7 @@ export const writeAgainMs = 1_000
  * A snapshot is large, so each try doubles the time to the next. It waits about as long as the disk has been full: what
  * comes after it, such as a leader's newer snapshot, waits too.
  */
-export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs * 2 ** (tries - 1), 30_000)
+export const snapshotAgainMs = (tries: number): number => doubled(tries, { min: writeAgainMs, max: 30_000 })
 
 /**
  * Does a write again, as a whole, until the disk has space for it. So a full disk is like a disk that hangs: the server

@@ -13,6 +13,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import { doubled } from '../../../../src/doubled.js'
 import { partAt as fieldOf } from '../../../../src/records.js'
 import { type Contents, headOfEntry } from '../../../../src/values/rows/contents.js'
 import { type Lines, noLines } from '../../../../src/values/rows/lines.js'
@@ -149,7 +150,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
   }
   const endOf = (failure: Failure | null): DueEvent => {
     const isStillDue = isDue()
-    const retry = { inMs: Math.min(retryMs.min * 2 ** (count - 1), retryMs.max), note: { attempt: count + 1, unsent: failure?.unsent } }
+    const retry = { inMs: doubled(count, retryMs), note: { attempt: count + 1, unsent: failure?.unsent } }
     end(entry, failure !== null && isStillDue ? retry : undefined)
     if (failure !== null) return { _tag: 'Failed', ...time, error: failure.error, attempt: count }
     if (time.at > wallNowOf(scheduler)()) queue.putBack(entry) // The clock was set back, so it may be early.
