@@ -5,6 +5,9 @@ import { classOf } from './options/kind.js'
 
 export type PlainRecord = Readonly<Record<string, unknown>>
 
+/** True for an object of any class, and for an array. */
+export const isObject = (value: unknown): value is PlainRecord => typeof value === 'object' && value !== null
+
 export const isPlainRecord = (value: unknown): value is PlainRecord => classOf(value) === 'Object' && isDraftable(value)
 
 /** True for what `{}` makes, in any realm. It asks the prototype, because a user's key may be `constructor`. */
@@ -13,7 +16,7 @@ export const isObjectLiteral = (value: unknown): value is PlainRecord =>
 
 /** An own field or item. Undefined if the value has none with this key. */
 export const partAt = (value: unknown, key: string | number): unknown =>
-  typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
+  isObject(value) && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
 
 export const fieldsOf = (value: unknown): ReadonlyArray<string> => (isPlainRecord(value) ? Object.keys(value) : [])
 

@@ -1,5 +1,5 @@
 import { InvalidOption } from './invalidOption.js'
-import { isBytes, isObject, shown } from './kind.js'
+import { canHaveMembers, isBytes, shown } from './kind.js'
 import { checkNames } from './names.js'
 import { isTemporal, kindWithAdvice } from './temporal.js'
 
@@ -48,13 +48,13 @@ export const flag: Check = must('true or false', (value) => typeof value === 'bo
 export const text: Check = must('a string', (value) => typeof value === 'string')
 export const fn: Check = must('a function', (value) => typeof value === 'function')
 export const byteArray: Check = must('a Uint8Array', isBytes)
-export const record: Check = must('an object', (value) => isObject(value) && !Array.isArray(value))
+export const record: Check = must('an object', (value) => canHaveMembers(value) && !Array.isArray(value))
 
 /** An object that has these methods. */
 export const having = (...methods: ReadonlyArray<string>): Check =>
   must(
     `an object with ${methods.join(' and ')}`,
-    (value) => isObject(value) && methods.every((method) => typeof value[method] === 'function'),
+    (value) => canHaveMembers(value) && methods.every((method) => typeof value[method] === 'function'),
   )
 
 /** One of these texts. */
@@ -66,7 +66,7 @@ export const scheduler: Check = having('now', 'schedule')
 /** `{ min, max }`, whole numbers from `least` on. */
 export const span = (least = 1): Check => {
   const bounds = must(`{ min, max }, whole numbers with ${least} ≤ min ≤ max`, (value) => {
-    if (!isObject(value)) return false
+    if (!canHaveMembers(value)) return false
     const { min, max } = value
     return isWhole(min) && isWhole(max) && least <= min && min <= max
   })

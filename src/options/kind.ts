@@ -11,8 +11,8 @@ export const kindOf = (value: unknown): string => {
   return `${/^[AEIO]/i.test(name) ? 'an' : 'a'} ${name}`
 }
 
-/** True for what can have members. */
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+/** True for an object, and for a function. */
+export const canHaveMembers = (value: unknown): value is Readonly<Record<string, unknown>> =>
   (typeof value === 'object' && value !== null) || typeof value === 'function'
 
 /** The value of an option, as its error shows it. */

@@ -1,5 +1,5 @@
 import { InvalidOption } from './invalidOption.js'
-import { isObject, shown } from './kind.js'
+import { canHaveMembers, shown } from './kind.js'
 
 type NameIn<O> = O extends unknown ? keyof O & string : never
 
@@ -24,7 +24,7 @@ export interface Wording {
  * judged, so an instance of a class may have methods of its own.
  */
 export const checkNames = <O extends object, Name extends string>(options: O, names: Names<O, Name>, wording?: Wording): void => {
-  if (!isObject(options) || Array.isArray(options))
+  if (!canHaveMembers(options) || Array.isArray(options))
     throw new InvalidOption(wording?.within ?? 'options', `must be an object, not ${shown(options)}`)
   for (const name of Object.keys(options))
     if (!names.includes(name as Name) && options[name] !== undefined) throw unknownOption(name, names, wording)

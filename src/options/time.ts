@@ -1,5 +1,5 @@
 import { InvalidOption } from './invalidOption.js'
-import { classOf, isObject, kindOf, shown } from './kind.js'
+import { canHaveMembers, classOf, kindOf, shown } from './kind.js'
 import { isTemporal } from './temporal.js'
 
 /** A time that a program gives: milliseconds since 1970, a `Date`, or an `Instant` or `ZonedDateTime` of `Temporal`. */
@@ -16,7 +16,7 @@ export type Time =
 
 /** The milliseconds of a `Time`. NaN for any other value. */
 export const millisecondsOf = (time: unknown): number => {
-  const ms: unknown = !isObject(time)
+  const ms: unknown = !canHaveMembers(time)
     ? time
     : typeof time['getTime'] === 'function'
       ? Reflect.apply(time['getTime'], time, [])

@@ -4,7 +4,7 @@ import { isSameTemporal } from '../options/temporal.js'
 import { changedItems, changedKeys, manyParts } from '../values/changedParts.js'
 import { gapsBetween } from '../values/gaps.js'
 import type { State } from '../values/state.js'
-import { isObjectLiteral, partAt } from '../records.js'
+import { isObject, isObjectLiteral, partAt } from '../records.js'
 
 /*
  * A decoded state consists of new objects. Its unchanged parts get their former identity back, because
@@ -40,8 +40,6 @@ export const shareParts = <S>(previous: unknown, next: S, isNew = false): S => {
     before.length === shared.length && shared.every(([key, part], i) => key === before[i]![0] && Object.is(part, before[i]![1]))
   return (isEqual && !isNew ? previous : freeze(rebuild(next, shared))) as S
 }
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
 
 /** A patch may replace a whole object for a change of some parts. The other parts keep their identity in `base`. */
 export const sharePatch = (base: unknown, patch: Patch): Patch => {

@@ -1,5 +1,5 @@
 import { current, isDraft, isDraftable, original } from 'immer'
-import { unfrozenCopy } from '../records.js'
+import { isObject, unfrozenCopy } from '../records.js'
 import { unlessThrown } from '../thrown.js'
 import { wholeDraft } from './current.js'
 
@@ -11,8 +11,6 @@ import { wholeDraft } from './current.js'
 
 type Parts = Record<string, unknown>
 type Collection = ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
-
-const isObject = (value: unknown): value is Parts => typeof value === 'object' && value !== null
 
 /** The result with a copy of each frozen object that has a draft inside. It skips what `base` has at the same place. */
 export const thawed = (result: unknown, base: unknown): unknown => {

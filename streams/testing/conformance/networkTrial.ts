@@ -1,5 +1,5 @@
 import { filter, firstValueFrom, from, interval, type ObservableInput, of, startWith, Subject, type Subscription, takeUntil } from 'rxjs'
-import { isObject } from '../../../src/options/kind.js'
+import { canHaveMembers } from '../../../src/options/kind.js'
 import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
@@ -103,7 +103,7 @@ export class Joined {
   throwIfFailed(): void {
     if (this.failure === null) return
     const { error } = this.failure
-    const text = isObject(error) && !('message' in error) ? JSON.stringify(error) : messageOf(error)
+    const text = canHaveMembers(error) && !('message' in error) ? JSON.stringify(error) : messageOf(error)
     throw new Error(`the network of ${this.id} ended: ${text}`, { cause: error })
   }
 

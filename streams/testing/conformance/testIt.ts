@@ -1,4 +1,5 @@
 import { firstValueFrom, from, map, race, timer } from 'rxjs'
+import { isObject } from '../../../src/records.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 
@@ -22,8 +23,6 @@ const shown = (value: unknown): string => {
   const text = jsonOf(value) ?? 'undefined'
   return text.length > shownCharacters ? `${text.slice(0, shownCharacters)}…` : text
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
 
 /** Describes the first place where two values differ as JSON, in any order of their keys. Null if there is none. */
 export const firstDifference = (found: unknown, expected: unknown, path = ''): string | null => {

@@ -1,4 +1,5 @@
 import { map, type OperatorFunction, take, toArray } from 'rxjs'
+import { isObject } from '../../../src/records.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -166,5 +167,3 @@ const difference = (recorded: unknown, now: unknown, path: string): string | nul
   }
   return `${path} was ${JSON.stringify(recorded) ?? 'missing'} and is ${JSON.stringify(now) ?? 'missing'}`
 }
-
-const isObject = (u: unknown): u is Readonly<Record<string, unknown>> => typeof u === 'object' && u !== null

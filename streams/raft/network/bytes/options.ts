@@ -2,7 +2,7 @@ import type { ObservableInput, SchedulerLike } from 'rxjs'
 import { flag, fn, must, optional, scheduler, whole } from '../../../../src/options/checks.js'
 import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import { isObject } from '../../../../src/options/kind.js'
+import { canHaveMembers } from '../../../../src/options/kind.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { clockOf, defaultClock } from '../../../base/time/defaultClock.js'
 import { type Secret, type Secrets, secretsIn } from '../../../base/tls/secret.js'
@@ -55,7 +55,7 @@ export interface EndpointSettings extends ByteSettings {
 /** The header of a piece takes up to 250 bytes, and its seal 16. */
 const leastBytes = 512
 
-const isStream = (value: unknown): boolean => isObject(value) && ('subscribe' in value || Symbol.asyncIterator in value)
+const isStream = (value: unknown): boolean => canHaveMembers(value) && ('subscribe' in value || Symbol.asyncIterator in value)
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const byteSettings = (options: NetworkOverOptions): ByteSettings => {

@@ -21,7 +21,7 @@ import {
   tap,
   toArray,
 } from 'rxjs'
-import { isBytes, isObject, shown } from '../../../../src/options/kind.js'
+import { canHaveMembers, isBytes, shown } from '../../../../src/options/kind.js'
 import { byCodeUnit } from '../../../../src/raft/ids.js'
 import { type Awaitable, awaited } from '../../../base/rx/awaited.js'
 import { serialQueues } from '../disk/serialQueue.js'
@@ -166,7 +166,7 @@ const isCommitted = (result: unknown): boolean => {
   return result
 }
 
-const isRow = (row: unknown): row is MapRow => isObject(row) && typeof row['key'] === 'string' && isBytes(row['value'])
+const isRow = (row: unknown): row is MapRow => canHaveMembers(row) && typeof row['key'] === 'string' && isBytes(row['value'])
 
 /** The values in the order of their keys. They are copied, because a driver may use its buffers again. */
 const valuesIn = (rows: unknown): ReadonlyArray<Uint8Array> => {
