@@ -10,7 +10,8 @@ import type { SpeculativeState } from './inflight.js'
 /*
  * A foreign field came from the `initial` of another release, and this code's `initial` lacks it. A field of a later
  * release must survive a rollback. A seed of an earlier one, such as a demo account, must be deletable. The log only
- * knows whether the field came with its slice, or was added. If a reducer returns a new slice without it:
+ * knows whether the field came with its slice, or was added later. So the run of the reducer must show whether the
+ * removal is meant. This is what becomes of a foreign field if a reducer returns a new slice without it:
  *
  *                                          it came with its slice    it was added
  *   read, and named by the command         is deleted                the command fails
@@ -30,13 +31,15 @@ export const guardForeignFields = (initial: State, base: SpeculativeState, comma
   const survives: Survives = (field, isRead, returned) => {
     if (isTable(partAt(base.state, [name, field]))) return true
     const isNamed = mentions([command.payload, command.user], field)
+    const isTargeted = isRead && isNamed
+    // A slice that can be empty is a dictionary, whose keys come and go.
     const hasDataKeys = isEmpty(returned) || isEmpty(initial[name])
-    if (!isRead && !isNamed && !hasDataKeys) return true
-    if (!base.addedPaths.has(`${name}/${field}`)) {
-      if (hasDataKeys || (isRead && isNamed)) return false
-      throw unclearRemoval(`${name}.${field}`)
-    }
-    if (isRead && isNamed) throw unclearRemoval(`${name}.${field}`)
+    const isOverlooked = !isRead && !isNamed && !hasDataKeys
+    const cameWithSlice = !base.addedPaths.has(`${name}/${field}`)
+
+    if (isOverlooked) return true
+    if (cameWithSlice && (hasDataKeys || isTargeted)) return false
+    if (cameWithSlice || isTargeted) throw unclearRemoval(`${name}.${field}`)
     warnOnce(`${command.type} returns a slice without ${name}.${field}, which another release has added, so that stays. ${howToRemove}`)
     return true
   }
@@ -51,6 +54,7 @@ const unclearRemoval = (path: string): Error =>
       `${howToRemove} To keep it, spread the draft into the new slice.`,
   )
 
+/** Says whether a field that the returned slice lacks is put back. Throws if that is unclear. */
 type Survives = (field: string, isRead: boolean, returned: State) => boolean
 
 const keepFields =
@@ -67,7 +71,7 @@ const keepFields =
     return kept.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(kept.map((field) => [field, draft[field]])))
   }
 
-/** A list of the keys counts as a read of each. */
+/** Collects the keys that a reducer reads from the draft. To list the keys counts as a read of each. */
 const watchReads = (draft: State, read: Set<PropertyKey>): State =>
   new Proxy(draft, {
     get: (_, key): unknown => {
@@ -83,6 +87,7 @@ const watchReads = (draft: State, read: Set<PropertyKey>): State =>
 
 const isEmpty = (slice: unknown): boolean => isRecord(slice) && Object.keys(slice).length === 0
 
+/** True if the key stands anywhere in the value, as a text or as a number. */
 const mentions = (value: unknown, key: string): boolean => {
   if (Array.isArray(value) || isRecord(value)) return Object.values(value).some((part) => mentions(part, key))
   return value === key || (typeof value === 'number' && String(value) === key)
@@ -90,7 +95,7 @@ const mentions = (value: unknown, key: string): boolean => {
 
 type ForeignFields = ReturnType<typeof foreignFieldsOf>
 
-/** By `initial`. The known paths seldom change. */
+/** The foreign fields for each `initial`. They change only with the paths that the log knows, which is seldom. */
 const cache = new WeakMap<State, { readonly paths: Paths; readonly fields: ForeignFields }>()
 
 const cachedForeignFields = (initial: State, paths: Paths): ForeignFields => {

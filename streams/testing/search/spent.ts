@@ -3,7 +3,7 @@ import { logIndex, minIndex } from '../../../src/raft/ids.js'
 import type { AppendEntries, Message, RequestVote } from '../../../src/raft/messages.js'
 import type { Site } from './site.js'
 
-/** The possible rest of the search. */
+/** What can still happen in the rest of the search. */
 export interface Outlook {
   /** The last term of the search. */
   readonly lastTerm: number
@@ -41,27 +41,33 @@ export const isSpent = (m: Message, receiver: Site, sender: Site, outlook: Outlo
   const sure = sureOf(receiver, outlook)
   const { role, currentTerm } = receiver.server
   const knowsLastTerm = sureOf(sender, outlook).currentTerm >= outlook.lastTerm
-  /** Before its next election it asks for votes, and a leader's message in this term makes it a follower again. */
-  const mayAsk = receiver.server.settings.preVote && m.term < outlook.lastTerm
+  const isOfEarlierTerm = m.term < sure.currentTerm
+  const isOfSameTerm = m.term === sure.currentTerm
+  const bringsNewTerm = m.term > sure.currentTerm
   switch (m._tag) {
     case 'RequestVote':
-      return knowsLastTerm && (m.term < sure.currentTerm || (m.term === sure.currentTerm && isDecided(m, sure, sender)))
-    case 'AppendEntries':
-      return knowsLastTerm && (m.term < sure.currentTerm || (m.term === sure.currentTerm && !mayAsk && isOld(m, sure, sender, outlook)))
+      return knowsLastTerm && (isOfEarlierTerm || (isOfSameTerm && isVoteDecided(m, sure, sender)))
+    case 'AppendEntries': {
+      // The receiver may begin a pre-vote in this term, and the message would then make it a follower again.
+      const mayEndPreVote = receiver.server.settings.preVote && m.term < outlook.lastTerm
+      return knowsLastTerm && (isOfEarlierTerm || (isOfSameTerm && !mayEndPreVote && bringsNothing(m, sure, sender, outlook)))
+    }
     case 'RequestVoteReply': {
-      const counts = m.voteGranted && role._tag === 'Candidate' && currentTerm === m.term && !role.hasVoteOf(m.from)
-      return m.term <= sure.currentTerm && !counts
+      const isNewVote = m.voteGranted && role._tag === 'Candidate' && currentTerm === m.term && !role.hasVoteOf(m.from)
+      return !bringsNewTerm && !isNewVote
     }
     case 'AppendEntriesReply': {
-      if (m.term > sure.currentTerm) return false
-      if (role._tag !== 'Leader' || currentTerm !== m.term) return true
-      const isNew = m.success && m.matchIndex > (role.follower(m.from)?.matchIndex ?? 0)
-      return m.re === 0 && !isNew && !outlook.silenceMatters
+      if (bringsNewTerm) return false
+      const leadsInItsTerm = role._tag === 'Leader' && currentTerm === m.term
+      if (!leadsInItsTerm) return true
+      const isAwaited = m.re !== 0
+      const raisesMatchIndex = m.success && m.matchIndex > (role.follower(m.from)?.matchIndex ?? 0)
+      return !isAwaited && !raisesMatchIndex && !outlook.silenceMatters
     }
     case 'PreVote':
       return knowsLastTerm
     case 'PreVoteReply':
-      return m.term <= sure.currentTerm
+      return !bringsNewTerm
     case 'InstallSnapshot':
     case 'InstallSnapshotReply':
     case 'ReadIndex':
@@ -76,18 +82,19 @@ export const isSpent = (m: Message, receiver: Site, sender: Site, outlook: Outlo
 }
 
 /**
- * True if one of several equal messages is as good as all: an answer that is spent once it has arrived. Then a vote is
- * counted, a request is answered (no follower is ever so full here that it would not be), and a newer term is known, if
- * no crash can take that back.
+ * True if the search needs only one of several equal messages. That holds for an answer which is spent once it has
+ * arrived. Its receiver has then counted the vote, or knows that its request is answered, because no follower of a search
+ * is too full to answer. The receiver also knows the answer's term, unless a crash can make it forget that.
  */
 export const onceIsEnough = (m: Message, receiver: Site, outlook: Outlook): boolean => {
+  const keepsItsTerm = !outlook.crashes || m.term <= receiver.disk.currentTerm
   switch (m._tag) {
     case 'RequestVoteReply':
     case 'AppendEntriesReply':
-      return !outlook.silenceMatters && (!outlook.crashes || m.term <= receiver.disk.currentTerm)
+      return !outlook.silenceMatters && keepsItsTerm
     case 'PreVoteReply':
-      // A vote before the election counts again if the server asks again. A refusal reports its term, once.
-      return !m.voteGranted && (!outlook.crashes || m.term <= receiver.disk.currentTerm)
+      // A granted pre-vote counts again if the server asks again. A refusal only reports its term.
+      return !m.voteGranted && keepsItsTerm
     case 'RequestVote':
     case 'PreVote':
     case 'AppendEntries':
@@ -105,19 +112,20 @@ export const onceIsEnough = (m: Message, receiver: Site, outlook: Outlook): bool
 }
 
 /**
- * True if the vote went to another candidate, or if the candidate has it or can use it no more. A log that is ahead now
- * is no reason: a crash may take that away.
+ * True if the receiver's vote went to another candidate, or if this candidate has it or cannot use it any more. It does not
+ * count that the receiver's log is ahead now, because a crash may take those entries away.
  */
-const isDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sure, { server: { role, currentTerm } }: Site): boolean =>
-  votedFor !== null && (votedFor !== candidateId || role._tag !== 'Candidate' || currentTerm !== term || role.hasVoteOf(to))
+const isVoteDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sure, { server: { role, currentTerm } }: Site): boolean => {
+  if (votedFor === null) return false
+  const awaitsVote = role._tag === 'Candidate' && currentTerm === term && !role.hasVoteOf(to)
+  return votedFor !== candidateId || !awaitsVote
+}
 
-/**
- * True if the follower has all its entries and its leader knows that: only a newer leader could take them away again.
- */
-const isOld = (m: AppendEntries, { log, commitIndex }: Sure, { server: { role } }: Site, { silenceMatters }: Outlook): boolean => {
+/** True if the follower has all entries of the message, and the leader knows that. Only a newer leader could remove them. */
+const bringsNothing = (m: AppendEntries, { log, commitIndex }: Sure, { server: { role } }: Site, { silenceMatters }: Outlook): boolean => {
   const last = logIndex(m.prevLogIndex + m.entries.length)
-  const isHere =
-    log.termAt(last) === (m.entries[m.entries.length - 1]?.term ?? m.prevLogTerm) && commitIndex >= minIndex(m.leaderCommit, last)
-  const isKnown = role._tag !== 'Leader' || (m.seq === 0 && !silenceMatters && (role.follower(m.to)?.matchIndex ?? 0) >= last)
-  return isHere && isKnown
+  const hasEntries = log.termAt(last) === (m.entries.at(-1)?.term ?? m.prevLogTerm)
+  const knowsCommit = commitIndex >= minIndex(m.leaderCommit, last)
+  const isAnswerNeedless = role._tag !== 'Leader' || (m.seq === 0 && !silenceMatters && (role.follower(m.to)?.matchIndex ?? 0) >= last)
+  return hasEntries && knowsCommit && isAnswerNeedless
 }
