@@ -64,7 +64,7 @@ export const splitBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, 
   return refuseFrom(splitAt)
 }
 
-/** The position at which the batch before this one was split, if it was. A batch that was sent ahead follows no split. */
+/** The position at which the batch before this one was split, if it was. One that was sent ahead follows no split. */
 export const lastSplitOf = ({ clients }: ReplicaState, batch: BatchKey): number | undefined => {
   if (batch.oldest !== undefined) return undefined
   const session = sessionId(batch.session)

@@ -83,8 +83,8 @@ export const isSpent = (m: Message, receiver: Site, sender: Site, outlook: Outlo
 
 /**
  * True if the search needs only one of several equal messages. That holds for an answer which is spent once it has
- * arrived. Its receiver has then counted the vote, or knows that its request is answered, because no follower of a search
- * is too full to answer. The receiver also knows the answer's term, unless a crash can make it forget that.
+ * arrived. Its receiver has then counted the vote, or knows that its request is answered, because no follower of a
+ * search is too full to answer. The receiver also knows the answer's term, unless a crash can make it forget that.
  */
 export const onceIsEnough = (m: Message, receiver: Site, outlook: Outlook): boolean => {
   const keepsItsTerm = !outlook.crashes || m.term <= receiver.disk.currentTerm
@@ -112,8 +112,8 @@ export const onceIsEnough = (m: Message, receiver: Site, outlook: Outlook): bool
 }
 
 /**
- * True if the receiver's vote went to another candidate, or if this candidate has it or cannot use it any more. It does not
- * count that the receiver's log is ahead now, because a crash may take those entries away.
+ * True if the receiver's vote went to another candidate, or if this candidate has it or cannot use it any more. It does
+ * not count that the receiver's log is ahead now, because a crash may take those entries away.
  */
 const isVoteDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sure, { server: { role, currentTerm } }: Site): boolean => {
   if (votedFor === null) return false
@@ -121,7 +121,7 @@ const isVoteDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sur
   return votedFor !== candidateId || !awaitsVote
 }
 
-/** True if the follower has all entries of the message, and the leader knows that. Only a newer leader could remove them. */
+/** True if the follower has the entries of the message, and the leader knows that. Only a new leader can remove them. */
 const bringsNothing = (m: AppendEntries, { log, commitIndex }: Sure, { server: { role } }: Site, { silenceMatters }: Outlook): boolean => {
   const last = logIndex(m.prevLogIndex + m.entries.length)
   const hasEntries = log.termAt(last) === (m.entries.at(-1)?.term ?? m.prevLogTerm)
