@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { concatMap, delay, EMPTY, map, mergeMap, type Observable, of, timer } from 'rxjs'
+import { concatMap, delay, EMPTY, from, map, mergeMap, type Observable, of, timer } from 'rxjs'
 import { decodeUtf8 } from '../../src/platform.js'
 import { besideIn } from '../../src/raft/beside/messages.js'
 import type { Message } from '../../src/raft/messages.js'
@@ -60,9 +60,9 @@ export const distantCluster = (roundTripMs: number, options: Options = {}, seed 
 
   const slowly = (disk: Storage): Storage => ({
     open: (...given) =>
-      disk
-        .open(...given)
-        .pipe(map((opened) => ({ ...opened, write: (batch) => timer(4, scheduler).pipe(concatMap(() => opened.write(batch))) }))),
+      from(disk.open(...given)).pipe(
+        map((opened) => ({ ...opened, write: (batch) => timer(4, scheduler).pipe(concatMap(() => opened.write(batch))) })),
+      ),
   })
   const disks = new Map(ids.map((id) => [id, slowly(memoryStorage(ids))]))
   const start = (id: string, own: Options = {}) =>

@@ -121,7 +121,7 @@ const isVoteDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sur
   return votedFor !== candidateId || !awaitsVote
 }
 
-/** True if the follower has the entries of the message, and the leader knows that. Only a new leader can remove them. */
+/** True if the follower has the message's entries, and the leader knows that. Only a new leader can remove them. */
 const bringsNothing = (m: AppendEntries, { log, commitIndex }: Sure, { server: { role } }: Site, { silenceMatters }: Outlook): boolean => {
   const last = logIndex(m.prevLogIndex + m.entries.length)
   const hasEntries = log.termAt(last) === (m.entries.at(-1)?.term ?? m.prevLogTerm)

@@ -204,7 +204,7 @@ describe('the batches behind the first one', () => {
     ['get their outcomes', false, 'Reduced'],
     ['end as Indeterminate with it if their session has expired', true, 'Indeterminate'],
   ])('%s, when a snapshot hides their entries', (_, expires, tag) => {
-    const cluster = runningDistant(40, { snapshots: { everyEntries: 5, keepEntries: 0 } })
+    const cluster = runningDistant(40, { snapshots: { everyEntries: 5 } })
     const [follower, leader] = [cluster.followers()[0]!, cluster.leader()]
     for (const id of ids) cluster.network.cutOneWay(id, follower.id)
     const ends = steadily(cluster, follower, 5)

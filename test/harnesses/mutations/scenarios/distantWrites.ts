@@ -71,7 +71,7 @@ export const distantWrites: Scenario = {
   run: (seed) => {
     const { say, violations } = findings()
     const random = seededRandom(spread(seed))
-    const snapshots = seed % 3 === 0 ? { everyEntries: 20, keepEntries: 0 } : {}
+    const snapshots = seed % 3 === 0 ? { everyEntries: 20 } : {}
     const cluster = runningDistant(40, { snapshots, onTrouble: () => undefined }, seed)
     const calls: Call[] = []
     for (let round = 0; round < 4; round++) {
