@@ -1,5 +1,5 @@
 import { freeze, isDraftable } from 'immer'
-import { knownItemChanges, knownKeyChanges } from '../values/changedParts.js'
+import { changedItems, type ItemChanges, knownKeyChanges } from '../values/changedParts.js'
 import { isRecord } from '../values/state.js'
 
 /**
@@ -13,8 +13,9 @@ export const freezeState = <S>(state: S, previous?: S): S => {
     ancestors.add(freeze(value))
     if (Array.isArray(value)) {
       const items: ReadonlyArray<unknown> = Array.isArray(former) ? former : []
+      const changes: ItemChanges | null = items.length === 0 ? null : changedItems(value, items)
       // A queue moves all of its items by one place.
-      for (const i of knownItemChanges(value, items)?.changed ?? value.keys()) if (value[i] !== items[i + 1]) visit(value[i], items[i])
+      for (const i of changes?.changed ?? value.keys()) if (value[i] !== items[i + 1]) visit(value[i], items[i])
     } else if (isRecord(value)) {
       const fields = isRecord(former) ? former : {}
       for (const key of knownKeyChanges(value, fields)?.changed ?? Object.keys(value)) visit(value[key], fields[key])

@@ -56,10 +56,13 @@ export const changedPartsOf = (value: State, before: State): Iterable<string | n
 
 const fewItems = 64
 
-/** A long list in which a few items have changed in place, or have come at its end, needs no alignment. */
+/**
+ * A long list in which a few items have changed in place, or have come at its end, needs no alignment. A short list
+ * skips it only for one such item, because two changed items may be a queue that has moved on.
+ */
 export const quickGaps: typeof gapsBetween = (before, after) => {
-  const changes = after.length >= manyParts && after.length >= before.length ? changedItems(after, before) : null
-  if (changes === null || changes.changed.length > fewItems) return gapsBetween(before, after)
+  const changes = after.length >= before.length ? changedItems(after, before) : null
+  if (changes === null || changes.changed.length > (after.length < manyParts ? 1 : fewItems)) return gapsBetween(before, after)
   const { changed, tailAt } = changes
   const displaced = new Set(changed.map((at) => before[at]))
   const hasMoved =

@@ -3,6 +3,9 @@ import type { State } from './state.js'
 /*
  * To compare a large container with its predecessor costs half as much as to copy it. So the check, the codec, the
  * freezing and the diff of one command share one comparison.
+ *
+ * `===` reads each object to see whether it is a boxed `NaN`, which misses the cache once for each row. `Object.is`
+ * compares only the addresses of an unchanged row.
  */
 
 /** How a record differs from an earlier one. */
@@ -54,9 +57,6 @@ const keep = (next: object, name: ReadonlyArray<string>, previous: object, since
 /** Undefined unless `changedKeys` has kept its result. */
 export const knownKeyChanges = (next: State, previous: State): KeyChanges | undefined => kept(next, previous) as KeyChanges | undefined
 
-/** Undefined unless `changedItems` has kept its result. */
-export const knownItemChanges = (next: List, previous: List): ItemChanges | undefined => kept(next, previous) as ItemChanges | undefined
-
 export const changedKeys = (next: State, previous: State): KeyChanges => {
   const known = knownKeyChanges(next, previous)
   if (known !== undefined) return known
@@ -77,35 +77,36 @@ const compareKeys = (next: State, keys: ReadonlyArray<string>, previous: State, 
     const isInPlace = former[at] === key
     if (isInPlace) at++
     else if (at < former.length) isInOrder = false
-    if (!isSame(next[key], previous[key]) || !(isInPlace || Object.hasOwn(previous, key))) changed.push(key)
+    if (!Object.is(next[key], previous[key]) || !(isInPlace || Object.hasOwn(previous, key))) changed.push(key)
   }
   return { changed, removed: [...removed, ...former.slice(at).filter((key) => !Object.hasOwn(next, key))], isInOrder }
 }
 
 /** Null for a list with holes, which may be very long. */
 export const changedItems = (next: List, previous: List): ItemChanges | null => {
-  const known = knownItemChanges(next, previous)
+  const known = kept(next, previous) as ItemChanges | undefined
   if (known !== undefined) return known
   const changes = compareItems(next, previous)
   if (changes !== null && next.length >= manyParts) keep(next, names.get(next) ?? [], previous, names.get(previous) ?? [], changes)
   return changes
 }
 
-const compareItems = (next: List, previous: List): ItemChanges | null => {
+const compareItems = (given: List, frozen: List): ItemChanges | null => {
+  // V8 reads the items of a frozen list slowly. A spread copies such a list quickly, and `slice` does not.
+  const previous: List = [...frozen]
+  // A list that has grown by much may be all holes, and its copy could fill the heap.
+  const next: List = given.length < previous.length + manyParts ? [...given] : given
   const shorter = Math.min(next.length, previous.length)
   const shift = previous.length - next.length
   let head = 0
   let tailAt = next.length
-  while (head < shorter && isSame(next[head], previous[head])) head++
-  while (tailAt > head && tailAt + shift > head && isSame(next[tailAt - 1], previous[tailAt - 1 + shift])) tailAt--
+  while (head < shorter && Object.is(next[head], previous[head])) head++
+  while (tailAt > head && tailAt + shift > head && Object.is(next[tailAt - 1], previous[tailAt - 1 + shift])) tailAt--
   const changed: number[] = []
   for (let i = head; i < tailAt; i++) {
-    if (i < shorter && isSame(next[i], previous[i])) continue
-    if (!(i in next)) return null
+    if (i < shorter && Object.is(next[i], previous[i])) continue
+    if (!(i in given)) return null
     changed.push(i)
   }
   return { tailAt, changed }
 }
-
-/** `Object.is` is slow in a loop. A state has no `NaN` that this would miss. */
-const isSame = (a: unknown, b: unknown): boolean => a === b && (a !== 0 || Object.is(a, b))
