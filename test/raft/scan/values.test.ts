@@ -31,3 +31,13 @@ it.each([
   send(0, [1, 2, 3])
   expect(warnings).toEqual(Array(count).fill(expect.stringContaining('A small change has taken')))
 })
+
+it('that warning counts bytes, also where a character takes three', () => {
+  const { deploy, send, warnings } = scanCluster()
+  // The change has about 8,000 characters, which alone would be too few for a warning.
+  deploy({
+    stateMachine: scanMachine((texts: Record<string, string>, key: string) => ({ [key]: '', ...texts }), { text: '語'.repeat(8_000) }),
+  })
+  expect(send(0, ['a', 'b'])).toMatchObject([{ _tag: 'Applied' }, { _tag: 'Applied' }])
+  expect(warnings).toEqual([expect.stringMatching(/A small change has taken 24\d{3} bytes/)])
+})
