@@ -2,10 +2,11 @@ import { inspect } from 'node:util'
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { either } from 'fp-ts'
-import { applyPatches, enablePatches, freeze } from 'immer'
+import { applyPatches, enablePatches, freeze, type Patch } from 'immer'
 import { patchesBetween } from '../../src/scan/patches.js'
 import type { Replica } from '../../src/scan/replica.js'
 import { comparable } from '../../src/scan/comparable.js'
+import { diff } from '../../src/values/diff.js'
 
 const replicaOf = (state: unknown) => ({ value: either.right(freeze(state, true)) }) as Replica
 
@@ -91,4 +92,47 @@ it('converts a part that two states share only once', () => {
   comparable({ rows, n: 1 })
   reads = 0
   expect([comparable({ rows, n: 2 }), reads]).toMatchObject([{ n: 2 }, 0])
+})
+
+type Rows = Readonly<Record<string, object>>
+
+const rowOf = (id: number, n: number): object => ({ id, n, at: new Date(n % 2), note: 'x'.repeat(40) })
+
+it('the changed rows alone give the patches that a conversion of all rows gives', async () => {
+  const keyOf = fc.constantFrom((id: number) => `row${id}`, String)
+  const writes = fc.array(fc.tuple(fc.nat(70), fc.option(fc.nat(3))), { maxLength: 60, size: 'max' })
+  await fc.assert(
+    fc.property(keyOf, fc.nat(60), writes, fc.nat(), (key, size, all, count) => {
+      const before: Rows = Object.fromEntries(Array.from({ length: size }, (_, id) => [key(id), rowOf(id, 0)]))
+      const after: Record<string, object> = { ...before }
+      for (const [id, n] of all.slice(count % 61))
+        if (n === null) Reflect.deleteProperty(after, key(id))
+        else after[key(id)] = rowOf(id, n)
+      const [previous, state] = [before, after].map((rows) => ({ rows }))
+      const plain = diff(comparable(previous), comparable(state), [])
+      const outline = ({ op, path }: Patch): string => `${op} ${path.join()}`
+      expect(decoded(previous, state).map(outline)).toEqual(plain.map(outline))
+    }),
+    { numRuns: 500 },
+  )
+})
+
+it('reads no row that a command has left alone', () => {
+  let reads = 0
+  const kept: object = Object.defineProperty({}, 'at', { enumerable: true, get: () => ++reads && new Date(0) })
+  const [previous, state] = [0, 2].map((n) => replicaOf({ rows: { kept, changed: rowOf(1, n) } }))
+  reads = 0
+  expect(patchesBetween({ isJson: false }, previous!, state!)).toEqual([{ op: 'replace', path: ['rows', 'changed', 'n'], value: 2 }])
+  expect(reads).toBe(0)
+})
+
+it('the former list changes nothing in the conversion of a list', async () => {
+  const list = fc.sparseArray(fc.constantFrom(undefined, null, 0, -0, NaN, 1n, rowOf(1, 0), rowOf(2, 1)), { maxLength: 5 })
+  await fc.assert(
+    fc.property(list, list, (previous, next) => {
+      comparable(previous)
+      expect(comparable(next, previous)).toStrictEqual(next.map((item) => comparable(item)))
+    }),
+    { numRuns: 500 },
+  )
 })
