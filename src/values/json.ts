@@ -119,7 +119,8 @@ const needsNoMark = (value: unknown, levels = 8): boolean => {
     return true
   }
   if (Object.getPrototypeOf(value) !== Object.prototype) return false
-  for (const key in value) if (key.startsWith('$') || !needsNoMark(value[key as keyof object], levels - 1)) return false
+  // With `for…in`, V8 compiles this function again and again, because the values have many shapes.
+  for (const key of Object.keys(value)) if (key.startsWith('$') || !needsNoMark(value[key as keyof object], levels - 1)) return false
   return true
 }
 
