@@ -13,7 +13,11 @@ export const headerBytes = 13
 
 export const noBytes: Uint8Array = new Uint8Array(0)
 
-const isMarked = (bytes: Uint8Array): boolean => bytes[0] === mark[0] && mark.every((byte, i) => bytes[i] === byte)
+const isMarked = (bytes: Uint8Array): boolean => {
+  let at = 0
+  while (at < mark.length && bytes[at] === mark[at]) at++
+  return at === mark.length
+}
 
 /** The length that a header announces. */
 export const annotationBytesIn = (bytes: Uint8Array): number =>

@@ -43,7 +43,9 @@ export class SnapshotWait {
 
   /** Takes each state of the server. The snapshot is stored in a turn of its own. */
   follow(server: Server): void {
-    if (this.#isNeedless(server)) this.end()
+    if (this.#snapshot === null) return
+    // A snapshot of the leader or of the program may have overtaken this one.
+    if (this.#snapshot.index <= server.log.base.index) this.end()
     else if (this.#isOver(server)) this.#turn ??= this.options.scheduler.schedule(this.#look)
   }
 
@@ -53,11 +55,6 @@ export class SnapshotWait {
     this.#snapshot = null
     this.#turn = undefined
     this.#hasWaited = false
-  }
-
-  /** True if a snapshot of the leader or of the program has overtaken this one. */
-  #isNeedless({ log }: Server): boolean {
-    return this.#snapshot !== null && this.#snapshot.index <= log.base.index
   }
 
   #isOver(server: Server): boolean {
