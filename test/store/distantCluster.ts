@@ -23,7 +23,7 @@ export const diary = slice({
     declined: reducer(t.number, () => decline('no')),
     heavy: reducer(t.number, (draft, n) => {
       draft.numbers.push(n)
-      draft.text = `${n}`.padEnd(minBudget / 4, `${n},`)
+      draft.text = `${draft.text.padEnd(minBudget / 4)}${n}`
     }),
   }),
 })
