@@ -3,6 +3,7 @@ import { Comparison } from './comparison.js'
 import { type Row, type Scenario, scenariosIn, withRows } from './file.js'
 import type { Happening } from './happening.js'
 import type { Lists } from './lists.js'
+import { inRow, type Mistake, mistakeOf } from './mistake.js'
 import type { MarbleCluster } from './options.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
@@ -20,6 +21,8 @@ export interface Played {
   readonly happenings: ReadonlyArray<Happening>
   /** The differences between its rows and what happened, for a reader; null if there are none. */
   readonly difference: string | null
+  /** The same in short, with the lines of the rows. */
+  readonly mistakes: ReadonlyArray<Mistake>
   /** True if the scenario could not be played, or broke a property of Raft: `difference` says why. */
   readonly isBroken: boolean
   /** The exception behind the difference, if there is one. */
@@ -67,7 +70,7 @@ interface ScenarioOutcome {
 
 /** A run lasts as long as the ruler, or the longest of these rows. */
 const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number =>
-  Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text, ruler.columnMs)))
+  Math.max(ruler.lengthMs, ...rows.map((row) => inRow(row, ({ text }) => lengthOf(text, ruler.columnMs))))
 
 const noResult = 'no row is checked: write one such as `n1 role`, and the failure shows what happened'
 const noTime = 'no time passes, so nothing is checked: write a row such as `time  40ms`'
@@ -78,7 +81,7 @@ const hangIn = (rows: ReadonlyArray<Row>, ruler: Ruler, waits: ReadonlyArray<Wai
 
 function* clusterOutcome({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler, lists: Lists): Runs<ScenarioOutcome> {
   // A rewritten diagram keeps the lists that its inputs use.
-  for (const { text } of rows.filter(isInput)) for (const letter of momentsOf(text, ruler.columnMs).values()) lists.given(letter)
+  for (const row of rows.filter(isInput)) inRow(row, ({ text }) => momentsOf(text, ruler.columnMs)).forEach((letter) => lists.given(letter))
   const timed = rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
   const setup = setupOf({ rows }, runMs(ruler, timed))
   if (setup.lengthMs === 0) throw new Error(noTime)
@@ -115,11 +118,12 @@ export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<
     const tested = testedOf()
     const ruler = rulerIn(rows)
     const comparison = new Comparison(rows, ruler, isStreams(tested) ? tested.values : { ...tested?.values, ...tested?.commands })
-    const { lists, legend, differences, errors } = comparison
+    const { lists, legend, differences, mistakes, errors } = comparison
     const { happenings, problem, resultOf } = isStreams(tested)
       ? yield* streamOutcome(scenario, tested, ruler, lists)
       : yield* clusterOutcome(scenario, tested, ruler, lists)
-    const compared = rows.filter(({ name }) => name !== 'where').map((row) => ({ ...row, text: comparison.compare(row, resultOf(row)) }))
+    const compare = (row: Row): Row => ({ ...row, text: comparison.compare(row, resultOf(row)) })
+    const compared = rows.filter(({ name }) => name !== 'where').map((row) => inRow(row, compare))
     const lines = [
       ...(problem === undefined ? [] : [problem.message.replace(/^/gm, '  ')]),
       ...differences,
@@ -132,12 +136,21 @@ export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<
       happenings,
       isBroken: false,
       difference: lines.length === 0 ? null : [head, ...lines].join('\n'),
+      mistakes: problem === undefined ? mistakes : [{ line: null, why: problem.message }, ...mistakes],
       cause: problem?.cause ?? errors[0],
       written: { ...scenario, rows: [...compared, ...whereRows(rows, lists), ...legend.rows] },
     }
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
-    return { scenario, happenings: [], isBroken: true, difference: `${head}\n  ${reason}`, cause, written: scenario }
+    const mistake = mistakeOf(cause, rows)
+    return {
+      scenario,
+      happenings: [],
+      isBroken: true,
+      difference: `${head}\n  ${mistake.why}`,
+      mistakes: [mistake],
+      cause,
+      written: scenario,
+    }
   }
 }
 

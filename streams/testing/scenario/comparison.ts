@@ -2,6 +2,7 @@ import { describeThrown } from '../../base/text/thrown.js'
 import type { Row } from './file.js'
 import { Legend, type Marbles } from './legend.js'
 import { type Lists, listsIn } from './lists.js'
+import type { Mistake } from './mistake.js'
 import type { Result } from './results.js'
 import { extended, lengthOf, mislabelledAt, momentsOf, type Moments, type Ruler, rulerText, rowText } from './row.js'
 
@@ -10,6 +11,8 @@ export class Comparison {
   readonly lists: Lists
   readonly legend: Legend
   readonly differences: string[] = []
+  /** A sentence for each row that differs. */
+  readonly mistakes: Mistake[] = []
   /** The errors of the streams whose rows differ. */
   readonly errors: unknown[] = []
 
@@ -23,22 +26,27 @@ export class Comparison {
   }
 
   /** Returns the text of the row as it happened. A row that is given has no result. */
-  compare({ name, text }: Row, result: Result | null): string {
-    if (name === 'time') return this.compareRuler(text)
+  compare(row: Row, result: Result | null): string {
+    const { name, text, line } = row
+    if (name === 'time') return this.compareRuler(row)
     if (result === null) return text
-    if (typeof result !== 'string') return this.compareMarbles(name, text, result)
-    if (text !== result) this.differences.push(mismatch(name, text, result, ''))
+    if (typeof result !== 'string') return this.compareMarbles(row, result)
+    if (text === result) return result
+    this.differences.push(mismatch(name, text, result, ''))
+    this.mistakes.push({ line, why: `${name} is ${result || 'empty'} in the run` })
     return result
   }
 
-  private compareRuler(text: string): string {
+  private compareRuler({ text, line }: Row): string {
     const written = rulerText(this.ruler)
     const at = mislabelledAt(text, this.ruler.columnMs)
-    if (at !== null) this.differences.push(mismatch('time', text, written, ` ${at} ms`))
+    if (at === null) return written
+    this.differences.push(mismatch('time', text, written, ` ${at} ms`))
+    this.mistakes.push({ line, why: `time has a wrong number at ${at} ms` })
     return written
   }
 
-  private compareMarbles(name: string, text: string, all: Marbles): string {
+  private compareMarbles({ name, text, line }: Row, all: Marbles): string {
     const { lists, legend } = this
     const { columnMs } = this.ruler
     // A row speaks of the time of the ruler, and of its own if that is longer.
@@ -54,6 +62,10 @@ export class Comparison {
     const hasValues = marbles.some(({ marble }) => typeof marble === 'object')
     const letters = hasValues ? [...new Set([expected.get(first), ...actual.values()].join(''))] : []
     this.errors.push(...errors)
+    this.mistakes.push({
+      line,
+      why: `${name} has ${expected.get(first) ?? '-'} at ${first} ms, but the run has ${actual.get(first) ?? '-'}`,
+    })
     this.differences.push(
       mismatch(name, rowText(ruler, expected, lists.letter), written, ` ${first} ms`),
       ...letters

@@ -78,7 +78,13 @@ export const scenariosInTest = (text: string): ReadonlyArray<Scenario> => {
   const isFile = heading.test(first.trim()) && depthOf(first) < rowDepth
   const isRow = (line: string): boolean => !isFile || depthOf(line) >= rowDepth || /^\s*[^#\s][^.]*?[^.\s] {2,}\S/.test(line)
   const file = lines.map((line) => (isRow(line) ? indent : '') + line.trim()).join('\n')
-  return isFile ? scenariosIn(file) : scenariosIn(`# Rows\n${file}`).map((scenario) => ({ ...scenario, title: '' }))
+  if (isFile) return scenariosIn(file)
+  // The added heading is no line of the text.
+  return scenariosIn(`# Rows\n${file}`).map((scenario) => ({
+    ...scenario,
+    title: '',
+    rows: scenario.rows.map((row) => ({ ...row, line: row.line - 1 })),
+  }))
 }
 
 /** The rows as lines whose texts begin in the same column. */

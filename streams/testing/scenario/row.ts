@@ -1,3 +1,5 @@
+import { errorIn, inRow } from './mistake.js'
+
 /*
  * Rows of marbles as text. One character is one column: a millisecond, or the time of the row `column`. ` 990ms ` is a
  * longer time. The row `time` of a scenario says where each moment stands, so all rows stay aligned.
@@ -31,7 +33,7 @@ const lengthOfWord = (text: string): number => Number.parseInt(text, 10) * (text
 /** The time that one character of these rows stands for. */
 export const columnIn = (rows: Rows): number => {
   const text = rows.find(({ name, text }) => name === 'column' && !text.includes('-'))?.text ?? '1ms'
-  if (!/^[1-9]\d*m?s$/.test(text)) throw new Error(`column ${text}: write it as 50ms`)
+  if (!/^[1-9]\d*m?s$/.test(text)) throw errorIn({ name: 'column' }, `column ${text}: write it as 50ms`)
   return lengthOfWord(`${text} `)
 }
 
@@ -84,9 +86,10 @@ export const mislabelledAt = (text: string, columnMs: number): number | null => 
 export const rulerIn = (rows: Rows): Ruler => {
   const columnMs = columnIn(rows)
   const time = rows.find(({ name }) => name === 'time')
-  if (time !== undefined) return rulerOf(time.text, columnMs)
+  const rulerOfRow = (row: Rows[number]): Ruler => inRow(row, ({ text }) => rulerOf(text, columnMs))
+  if (time !== undefined) return rulerOfRow(time)
   const lasting = rows.filter(({ name, text }) => text.includes('-') && !valueRow.test(name))
-  return lasting.map(({ text }) => rulerOf(text, columnMs)).reduce((a, b) => (a.lengthMs >= b.lengthMs ? a : b), rulerOf('', columnMs))
+  return lasting.map(rulerOfRow).reduce((a, b) => (a.lengthMs >= b.lengthMs ? a : b), rulerOf('', columnMs))
 }
 
 /** The milliseconds that a row speaks of. */

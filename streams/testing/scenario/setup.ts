@@ -4,6 +4,7 @@ import { defaultTuning, tuned, type Tuning } from '../../raft/server/options/opt
 import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
 import { type Lists, listsIn } from './lists.js'
+import { errorIn, inRow } from './mistake.js'
 import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
 
 /** A log as a disk holds it at the start: the term of each entry, and the server's term. */
@@ -108,53 +109,66 @@ const mustHaveGap = (row: Row): void => {
   if (name !== undefined && !isGiven(row)) throw new Error(`put two spaces after ${name} in the row ${row.name}`)
 }
 
-/** Reads the rows that are given. */
+/** Reads the text of the row with this name, which is undefined if there is no such row. */
+type ReadRow = <A>(name: string, read: (text: string | undefined) => A) => A
+
+/** Reads the rows that are given. An error blames its row. */
 export const setupOf = ({ rows }: Pick<Scenario, 'rows'>, lengthMs: number): Setup => {
-  const textOf = (name: string): string | undefined => rows.find((row) => row.name === name)?.text
-  rows.forEach(mustHaveGap)
-  const [size = '', ...settings] = (textOf('cluster') ?? '').split(' ')
-  if (size === '') throw new Error('there are no servers: begin with a row such as `cluster  3`')
+  const readRow: ReadRow = (name, read) => inRow({ name }, () => read(rows.find((row) => row.name === name)?.text))
+  const readEach = <A>(read: (row: Row) => ReadonlyArray<A>): ReadonlyArray<A> => rows.flatMap((row) => inRow(row, read))
+  for (const row of rows) inRow(row, mustHaveGap)
+  const [size = '', ...settings] = readRow('cluster', (text = '') => text.split(' '))
+  if (size === '') throw errorIn(inPlaceOfCluster(rows), 'there are no servers: begin with a row such as `cluster  3`')
   const columnMs = columnIn(rows)
-  const tuning = tuningOf(settings, columnMs)
+  const tuning = readRow('cluster', () => tuningOf(settings, columnMs))
   const { min, max } = tuning.electionTimeoutMs
   const timeoutMs = timeoutColumns * columnMs < min ? max : Math.min(timeoutColumns * columnMs, max)
-  const members = Array.from({ length: count(size) }, (_, i) => nodeId(`n${i + 1}`))
+  const members = Array.from({ length: readRow('cluster', () => count(size)) }, (_, i) => nodeId(`n${i + 1}`))
   const others = rows.filter(({ name }) => / (add|runs|log before)\b/.test(name)).flatMap(serversIn)
   const ids = [...new Set([...members, ...others])].sort(byCodeUnit)
-  for (const row of rows) checkRow(row, rows, ids)
-  const every = textOf('snapshot every')
-  const disks = textOf('disks')
-  if (disks !== undefined && disks !== 'named' && disks !== 'known')
-    throw new Error(`disks ${disks}: write named or known, or leave the row out`)
+  for (const row of rows) inRow(row, () => checkRow(row, rows, ids))
+  const disks = readRow('disks', disksIn)
   return {
     tuning,
     servers: ids.map((id) => {
-      const log = textOf(`${id} log before`)
-      const timesOut = textOf(`${id} times out`)
-      const timeouts = textOf(`${id} timeout`)
-      if (timesOut !== undefined && timeouts !== undefined)
-        throw new Error(`${id} timeout, ${id} times out: both say when it stands, so leave one out`)
+      const timesOutAtMs = readRow(`${id} times out`, (text) => (text === undefined ? null : [...momentsOf(text, columnMs).keys()]))
+      const timeoutsMs = readRow(`${id} timeout`, (text) => {
+        if (timesOutAtMs !== null && text !== undefined)
+          throw new Error(`${id} timeout, ${id} times out: both say when it stands, so leave one out`)
+        return text?.split(' ').map(milliseconds) ?? [timeoutMs]
+      })
       return {
         id,
         isMember: members.includes(id),
-        timeoutsMs: timeouts?.split(' ').map(milliseconds) ?? [timeoutMs],
-        timesOutAtMs: timesOut === undefined ? null : [...momentsOf(timesOut, columnMs).keys()],
-        fsyncMs: milliseconds(textOf(`${id} fsync`) ?? '0ms'),
-        slow: rows.flatMap((row) => slowIn(row, columnMs)).filter((slow) => slow.id === id),
-        log: log === undefined ? null : firstLog(log),
-        runs: spansOf(textOf(`${id} runs`) ?? '^', columnMs),
-        wipedAtMs: [...momentsOf(textOf(`${id} wiped`) ?? '', columnMs).keys()],
+        timeoutsMs,
+        timesOutAtMs,
+        fsyncMs: readRow(`${id} fsync`, (text = '0ms') => milliseconds(text)),
+        slow: readEach((row) => slowIn(row, columnMs)).filter((slow) => slow.id === id),
+        log: readRow(`${id} log before`, (text) => (text === undefined ? null : firstLog(text))),
+        runs: readRow(`${id} runs`, (text = '^') => spansOf(text, columnMs)),
+        wipedAtMs: readRow(`${id} wiped`, (text = '') => [...momentsOf(text, columnMs).keys()]),
       }
     }),
     disks,
-    delayMs: milliseconds(textOf('messages') ?? `${columnMs}ms`),
-    cuts: rows.flatMap((row) => cutIn(row, columnMs)),
-    requests: rows.flatMap((row) => requestsIn(row, columnMs)),
+    delayMs: readRow('messages', (text = `${columnMs}ms`) => milliseconds(text)),
+    cuts: readEach((row) => cutIn(row, columnMs)),
+    requests: readEach((row) => requestsIn(row, columnMs)),
     inputRows: rows.filter(isInput).map(({ name }) => name),
-    inputs: rows.filter(isInput).flatMap((row) => inputsIn(row, columnMs, listsIn(rows))),
-    snapshotEvery: every === undefined ? null : count(every),
+    inputs: readEach((row) => (isInput(row) ? inputsIn(row, columnMs, listsIn(rows)) : [])),
+    snapshotEvery: readRow('snapshot every', (text) => (text === undefined ? null : count(text))),
     lengthMs,
   }
+}
+
+/** The row that should name the servers: an empty `cluster`, an unknown row with a number, or else the first row. */
+const inPlaceOfCluster = (rows: ReadonlyArray<Row>): Row | undefined =>
+  rows.find(({ name }) => name === 'cluster') ??
+  rows.find(({ name, text }) => !hasForm(name) && /^\D+ \d/.test(`${name} ${text}`)) ??
+  rows[0]
+
+const disksIn = (text: string | undefined): Setup['disks'] => {
+  if (text === undefined || text === 'named' || text === 'known') return text
+  throw new Error(`disks ${text}: write named or known, or leave the row out`)
 }
 
 const inputsIn = ({ name: row, text }: Row, columnMs: number, lists: Lists): ReadonlyArray<Input> =>

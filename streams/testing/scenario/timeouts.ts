@@ -1,5 +1,6 @@
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import type { Happening } from './happening.js'
+import { errorIn } from './mistake.js'
 import type { ServerSetup } from './setup.js'
 
 /** Random numbers that give the timeouts of the scenario. Each start draws one before them, for its first message. */
@@ -17,7 +18,8 @@ export const scriptedRandom = (
     }
   }
   const wrong = timeoutsMs.find((ms) => ms < min || ms > max)
-  if (wrong !== undefined) throw new Error(`${id} timeout ${wrong}ms: it must be within electionTimeoutMs=${min}…${max}`)
+  if (wrong !== undefined)
+    throw errorIn({ name: `${id} timeout` }, `${id} timeout ${wrong}ms: it must be within electionTimeoutMs=${min}…${max}`)
   let casts = 0
   return () => {
     const ms = timeoutsMs[Math.min(Math.max(casts - 1, 0), timeoutsMs.length - 1)]!
@@ -32,5 +34,8 @@ export const checkTimeouts = ({ id, timesOutAtMs }: ServerSetup, happenings: Rea
   const wrong = [...timesOutAtMs, ...actual].filter((at) => !timesOutAtMs.includes(at) || !actual.includes(at))
   if (wrong.length === 0) return
   const at = Math.min(...wrong)
-  throw new Error(`${id} times out: ${actual.includes(at) ? 'it also does' : 'its timer cannot run out'} at ${at} ms`)
+  throw errorIn(
+    { name: `${id} times out` },
+    `${id} times out: ${actual.includes(at) ? 'it also does' : 'its timer cannot run out'} at ${at} ms`,
+  )
 }

@@ -7,6 +7,7 @@ import { print } from '../marbleText.js'
 import type { Happening, Seen } from './happening.js'
 import type { MarbleCluster, MergedRows, RowValue } from './options.js'
 import { withPatches } from '../patches.js'
+import { errorIn } from './mistake.js'
 import { play } from './play.js'
 import { PromiseWatch } from './promiseWatch.js'
 import { watchRealDate } from './realDate.js'
@@ -133,5 +134,6 @@ export const noAnswer = 'The state machine has answered no command. If it is asy
 /** Throws for an input that no code has asked for. It may be the misspelt name of another row. */
 export const checkInputs = ({ inputRows }: Setup, taken: ReadonlySet<string> = new Set()): void => {
   const unread = inputRows.find((row) => !taken.has(row))
-  if (unread !== undefined) throw new Error(`there is no row ${unread}, and no function of the option \`rows\` calls hot('${unread}')`)
+  if (unread !== undefined)
+    throw errorIn({ name: unread }, `there is no row ${unread}, and no function of the option \`rows\` calls hot('${unread}')`)
 }
