@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
+import { scenariosIn } from '../../streams/testing/scenario/file.js'
 import { firstDiagram, playDiagram } from '../../web/playground/diagram.js'
 
 const ofReadme = /import { marbles }[^]*?`\)/.exec(readFileSync('README.md', 'utf8'))![0]
@@ -9,8 +10,10 @@ it.each([
   ['the test of the README', ofReadme],
   ['that test with CRLF, in its fence', `\`\`\`js\n${ofReadme}\n\`\`\``.replaceAll('\n', '\r\n')],
   ['rows with a comment', `${firstDiagram}\n// the end`],
+  ['rows below a comment', `# as marbles(text) reads it\n${firstDiagram}`],
+  ['a test with a last comma', ofReadme.replace('`)', '`,\n)')],
 ])('the editor draws %s', (_, text) => {
-  expect(playDiagram(text)).toMatchObject([{ _tag: 'Drawn', difference: null }])
+  expect(playDiagram(text)).toMatchObject([{ svg: expect.any(String), difference: null, mistakes: [] }])
 })
 
 it.each([
@@ -25,6 +28,45 @@ it.each([
   ['f----c-L-----------', 'f 99999999ms L', 7, 'at most'],
 ])('with %s changed to %s, it blames the line %i', (right, wrong, line, sentence) => {
   expect(playDiagram(firstDiagram.replace(right, wrong))).toMatchObject([
-    { _tag: 'Mistake', row: { line }, why: expect.stringContaining(sentence) },
+    { svg: null, mistakes: [{ line, why: expect.stringContaining(sentence) }] },
   ])
+})
+
+it.each([
+  ['n3 runs  ^--x', 'begins with ^'],
+  ['n1 | n2  --!', 'begins with ^'],
+  ['n1 slow 4ms  x', 'begins with ^'],
+  ['n1 fsync  4', 'write it as'],
+  ['n1 log before  1x', 'not a number'],
+  ['n1 timeout  6ms', 'twice'],
+  ['n1 client', 'two spaces'],
+  ['n1 log after  7', 'is 1 in the run'],
+  ['n3 role  f--L', 'has L at 3 ms, but the run has -'],
+  ['messages  fast', 'write it as'],
+  ['column  wide', 'write it as'],
+  ['disks  old', 'named or known'],
+  ['snapshot every  x', 'not a number'],
+  ['beats  --a', 'no row beats'],
+  ['operator  groupCommit', 'cannot run'],
+])('it blames the added row %s', (row, sentence) => {
+  expect(playDiagram(`${firstDiagram}\n${row}`)).toMatchObject([{ mistakes: [{ line: 12, why: expect.stringContaining(sentence) }] }])
+})
+
+it.each([
+  ['`)', ')', 15, 'after the last row'],
+  ['(`', '(', 3, 'before the first row'],
+  ['`)', '`, { never })', 15, 'cannot run'],
+  ['5ms', '${timeoutMs}ms', 5, 'cannot run'],
+  ['(`', '(prefix + `', 3, 'cannot run'],
+  ['cluster', 'clustr', 4, 'no servers'],
+])('in two pasted tests with %s changed to %s, it blames the line %i of the first', (right, wrong, line, sentence) => {
+  expect(playDiagram(`${ofReadme.replace(right, () => wrong)}\n${ofReadme}`)).toMatchObject([
+    { svg: null, mistakes: [{ line, why: expect.stringContaining(sentence) }] },
+    { mistakes: [] },
+  ])
+})
+
+it('reads a file of scenarios with its titles', () => {
+  const text = readFileSync('marbles/crashes.marbles', 'utf8')
+  expect(playDiagram(text)).toMatchObject(scenariosIn(text).map(({ title }) => ({ title, mistakes: [] })))
 })

@@ -19,7 +19,9 @@ interface DrawnProps {
 export const Drawn = ({ svg, label, upTo = 0 }: DrawnProps) => {
   const frame = useRef<HTMLDivElement>(null)
   const keepNames = (): void => {
-    const { scrollLeft, shadowRoot } = frame.current!
+    // An event of scrolling may come after the picture has left the page.
+    if (frame.current === null) return
+    const { scrollLeft, shadowRoot } = frame.current
     const picture = shadowRoot!.querySelector('svg')!
     const shift = (scrollLeft * picture.viewBox.baseVal.width) / picture.clientWidth
     for (const name of picture.querySelectorAll('.name, .gutter')) name.setAttribute('transform', `translate(${shift})`)

@@ -63,3 +63,42 @@ const Dot = ({ kind, children }: { readonly kind: string; readonly children: Com
     {children}
   </li>
 )
+
+type Letters = Readonly<Record<string, string>>
+
+const answers: Letters = { N: 'refused', U: 'outcome unknown' }
+
+const rows: Readonly<Record<string, Letters>> = {
+  role: { f: 'follower', p: 'pre-candidate', c: 'candidate', L: 'leader', x: 'crashed' },
+  'n1 → n2': { V: 'RequestVote', P: 'PreVote', A: 'AppendEntries', H: 'heartbeat', S: 'snapshot', 'v p a s': 'their answers', n: 'no' },
+  'client, answer': { 'a–z': 'a command', '?': 'a read', ...answers },
+  'runs, n1 | n2': { '^': 'begins', '!': 'ends' },
+}
+
+const itemsOf = (letters: Letters): ComponentChildren =>
+  Object.entries(letters).map(([letter, words]) => (
+    <li key={letter}>
+      <code>{letter}</code> {words}
+    </li>
+  ))
+
+/** What the signs above the lanes of a run mean. */
+export const CallsLegend = () => (
+  <ul class="legend" aria-label="Signs in the marbles">
+    {itemsOf({ 'a–z': 'a command', '→': 'hand over', '+ −': 'add, remove', ...answers })}
+  </ul>
+)
+
+/** What the letters of the most common rows mean. */
+export const RowsLegend = () => (
+  <div class="key" role="group" aria-label="Key to the letters">
+    {Object.entries(rows).map(([name, letters]) => (
+      <ul key={name} class="legend">
+        <li>
+          <b>{name}</b>
+        </li>
+        {itemsOf(letters)}
+      </ul>
+    ))}
+  </div>
+)

@@ -1,12 +1,12 @@
 import { either } from 'fp-ts'
-import { type ComponentChildren, render } from 'preact'
+import { render } from 'preact'
 import { useCallback, useEffect, useReducer, useRef, useState } from 'preact/hooks'
 import { plainText } from '../../streams/base/text/plain.js'
 import { defaultScript, type Script } from '../../streams/testing/playground/script.js'
 import { scenariosIn } from '../../streams/testing/scenario/file.js'
 import { Cluster } from './cluster.js'
 import { Controls, type Speed } from './controls.js'
-import { firstDiagram } from './diagram.js'
+import { isAtEditor, useDraft } from './draft.js'
 import { Help } from './help.js'
 import { Lamps } from './lamps.js'
 import { Page } from './page.js'
@@ -15,7 +15,7 @@ import { Servers } from './servers.js'
 import { Scenarios } from './scenarios.js'
 import { Session } from './session.js'
 import { Setup } from './setup.js'
-import { Share } from './share.js'
+import { Share, ShareMarbles } from './share.js'
 import { scriptFor, type Preset } from './presets.js'
 import { PresetChoice } from './presetChoice.js'
 import { isTrace, type OpenedTrace, Trace, traceOf } from './trace.js'
@@ -39,7 +39,7 @@ const opened = (): { readonly session: Session; readonly error: string | null } 
   either.match<string, Session, { readonly session: Session; readonly error: string | null }>(
     (error) => ({ session: new Session(welcome), error }),
     (session) => ({ session, error: null }),
-  )(location.hash === '' ? either.right(new Session(welcome)) : Session.of(location.hash))
+  )(location.hash === '' || isAtEditor() ? either.right(new Session(welcome)) : Session.of(location.hash))
 
 const first = opened()
 
@@ -49,15 +49,17 @@ const Playground = () => {
   const [isRunning, setRunning] = useState(!isCalm && location.hash === '')
   const [speed, setSpeed] = useState<Speed>(0.025)
   const [preset, setPreset] = useState<Preset | null>(null)
-  /** Scenarios or a trace that were opened. They replace the cluster. */
-  const [other, setOther] = useState<ComponentChildren>(null)
+  const [trace, setTrace] = useState<OpenedTrace | null>(null)
+  const draft = useDraft()
+  /** The editor or a trace replaces the cluster. */
+  const other = draft.isOpen ? <Scenarios draft={draft} /> : trace && <Trace trace={trace} />
   const [, redraw] = useReducer((n: number) => n + 1, 0)
 
   /** Writes the run into the address. A fork gets its own entry in the history, so that `Back` leads to the old run. */
   const keep = useCallback(
     (isFork = false): void => {
       const { link } = session
-      if (link !== null) history[isFork ? 'pushState' : 'replaceState'](null, '', `#${link}`)
+      if (link !== null && !isAtEditor()) history[isFork ? 'pushState' : 'replaceState'](null, '', `#${link}`)
       redraw(0)
     },
     [session],
@@ -74,14 +76,24 @@ const Playground = () => {
     if (!isMistyped.current) keep()
     isMistyped.current = false
     if (!isRunning) return
-    const often = setInterval(keep, keepEveryMs)
+    // Without the focus, the reader may be selecting the address.
+    const often = setInterval(() => document.hasFocus() && keep(), keepEveryMs)
     return () => clearInterval(often)
   }, [isRunning, keep])
 
-  const show = (other: ComponentChildren): void => {
+  const stop = (): void => {
     setError(null)
     setRunning(false)
-    setOther(other)
+  }
+  const show = (opened: OpenedTrace | null): void => {
+    stop()
+    draft.close(session.link)
+    setTrace(opened)
+  }
+  const edit = (text: string): void => {
+    stop()
+    keep()
+    draft.open(text)
   }
   const openRun = (text: string): void => {
     const read = Session.of(text)
@@ -91,9 +103,9 @@ const Playground = () => {
     setSession(read.right)
   }
   const open = (text: string): void => {
-    if (isTrace(text)) return either.match(setError, (trace: OpenedTrace) => show(<Trace trace={trace} />))(traceOf(text))
-    if (scenariosIn(text).length === 0) openRun(text)
-    else show(<Scenarios key={text} text={text} />)
+    if (isTrace(text)) return either.match(setError, show)(traceOf(text))
+    if (scenariosIn(text).length > 0 || /^\s*cluster\s/m.test(text)) edit(text)
+    else openRun(text)
   }
   const openFile = (file: File | undefined): void => {
     if (file === undefined) return
@@ -101,7 +113,7 @@ const Playground = () => {
     void file.text().then(plainText).then(open)
   }
   useEffect(() => {
-    const follow = (): void => openRun(location.hash)
+    const follow = (): void => (isAtEditor() ? stop() : openRun(location.hash))
     addEventListener('popstate', follow)
     return () => removeEventListener('popstate', follow)
   }, [])
@@ -152,20 +164,21 @@ const Playground = () => {
             <>
               <Lamps session={session} />
               <Setup session={session} onStart={start} />
-              <button type="button" onClick={() => show(<Scenarios text={firstDiagram} />)}>
+              <button type="button" onClick={() => edit(draft.text)}>
                 Edit marbles
               </button>
               <label class="button">
                 Open a file
                 <input class="unseen" type="file" onChange={(event) => openFile(event.currentTarget.files?.[0])} />
               </label>
-              <Share session={session} onError={setError} />
+              <Share {...{ session, isRunning }} onError={setError} />
             </>
           ) : (
-            <button type="button" onClick={() => setOther(null)}>
+            <button type="button" onClick={() => show(null)}>
               Back to the cluster
             </button>
           )}
+          {draft.isOpen && <ShareMarbles text={draft.text} />}
           <Help />
         </div>
       </header>

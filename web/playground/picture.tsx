@@ -4,6 +4,7 @@ import type { Frame } from '../../streams/testing/picture/layout.js'
 import { happenedSince } from '../../streams/testing/playground/window.js'
 import { Panel } from '../look/panel.js'
 import { Drawn, minWidth } from './drawn.js'
+import { CallsLegend } from './legend.js'
 import type { Session } from './session.js'
 
 /** So much time is in the picture. */
@@ -35,6 +36,7 @@ export const Picture = ({ session, everyMs }: PictureProps) => {
       <div class="place" ref={place} style={{ '--lanes': run.machines.length }}>
         {svg !== null && <Drawn svg={svg} label="The last part of the run as a picture" upTo={Math.min(untilMs, shownMs) / shownMs} />}
       </div>
+      <CallsLegend />
     </Panel>
   )
 }

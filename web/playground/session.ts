@@ -23,7 +23,7 @@ export type Tool = keyof typeof tools
 const slowMs = 60
 
 /** Browsers and programs for messages cut longer links off. */
-const maxLinkCharacters = 8_000
+export const maxLinkCharacters = 8_000
 
 /** A run as a page shows it: it can go back, and be changed at any time. */
 export class Session {

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { maxGroups, maxSeed, maxServers, type Script } from '../../streams/testing/playground/script.js'
 import { Menu } from './menu.js'
 import type { Session } from './session.js'
@@ -12,16 +13,7 @@ export const Setup = ({ session: { script }, onStart }: SetupProps) => {
   const start = (changed: Partial<Script>): void => onStart({ ...script, untilMs: 0, actions: [], ...changed })
   const whole = (name: 'seed' | 'servers' | 'groups' | 'delayMs', words: string, min: number, max: number) => (
     <label>
-      {words}{' '}
-      <input
-        type="number"
-        min={min}
-        max={max}
-        value={script[name]}
-        onChange={({ currentTarget }) => {
-          if (currentTarget.value !== '' && currentTarget.validity.valid) start({ [name]: Number(currentTarget.value) })
-        }}
-      />
+      {words} <WholeField {...{ min, max }} value={script[name]} onChange={(value) => start({ [name]: value })} />
     </label>
   )
   return (
@@ -41,5 +33,28 @@ export const Setup = ({ session: { script }, onStart }: SetupProps) => {
         </label>
       </div>
     </Menu>
+  )
+}
+
+interface WholeFieldProps {
+  readonly min: number
+  readonly max: number
+  readonly value: number
+  readonly onChange: (value: number) => void
+}
+
+/** It keeps what the reader types until the focus leaves, because each frame of a run draws it anew. */
+const WholeField = ({ min, max, value, onChange }: WholeFieldProps) => {
+  const [typed, setTyped] = useState<string | null>(null)
+  return (
+    <input
+      type="number"
+      required
+      {...{ min, max }}
+      value={typed ?? String(value)}
+      onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+      onBlur={() => setTyped(null)}
+      onChange={({ currentTarget }) => currentTarget.reportValidity() && onChange(Number(currentTarget.value))}
+    />
   )
 }

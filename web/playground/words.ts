@@ -19,3 +19,17 @@ export const describeDeed = (deed: Deed, detail = ''): string => {
       return deed
   }
 }
+
+const refusals: Readonly<Record<string, string>> = {
+  NotLeader: 'the asked server does not lead',
+  Stopped: 'the asked server is down',
+  NoAnswer: 'it does not answer the leader',
+  TimedOut: 'it did not take over in time',
+  LeadsAlready: 'it leads already',
+  NotVoter: 'it has no vote',
+  Transferring: 'the leader is handing over',
+  ChangeInFlight: 'another change is in flight',
+}
+
+/** Why an action has failed, in words. A rare reason keeps its name in the library. */
+export const describeFailure = (tag: string): string => (tag === 'Indeterminate' ? 'outcome unknown' : `refused: ${refusals[tag] ?? tag}`)

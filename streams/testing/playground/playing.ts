@@ -65,6 +65,8 @@ export class Playing {
   private readonly messages = new Map<Message, InFlight>()
   /** The last things that happened, for a picture. */
   happenings: Happening[] = []
+  /** Why an action has failed so far, such as `NotLeader`, by its place among the actions. */
+  readonly failures = new Map<number, string>()
   /** The first property that did not hold. The run goes on. */
   violation: Violation | null = null
   steps = 0
@@ -143,13 +145,13 @@ export class Playing {
   /** Runs up to and including `timeMs`, with all actions until then. */
   runUntil(timeMs: number): void {
     for (let next = this.actions[this.done]; next !== undefined && next.atMs <= timeMs; next = this.actions[this.done]) {
-      this.done++
+      const place = this.done++
       if (next.atMs > this.nowMs) {
         this.scheduler.runUntil(next.atMs - 1)
         this.scheduler.moveTo(next.atMs)
       }
       this.history.text(actionText(next))
-      this.perform(next)
+      this.perform(next, (tag) => this.failures.set(place, tag))
     }
     this.scheduler.runUntil(timeMs)
   }
@@ -208,9 +210,9 @@ export class Playing {
     this.violation ??= violation
   }
 
-  private perform({ deed, server, detail }: Action): void {
+  private perform({ deed, server, detail }: Action, onFailure: (tag: string) => void): void {
     const machine = this.byName.get(server)
-    if (deed === 'add') return this.add(server)
+    if (deed === 'add') return this.add(server, onFailure)
     if (machine === undefined) return
     switch (deed) {
       case 'crash':
@@ -234,15 +236,15 @@ export class Playing {
         machine.fsyncMs = Number(detail)
         return
       case 'remove':
-        return ask(this.leader ?? machine, { what: `remove ${server}`, sign: '−' })
+        return ask(this.leader ?? machine, { what: `remove ${server}`, sign: '−' }, onFailure)
       case 'lead':
-        return ask(this.leader ?? machine, { what: `transfer ${server}`, sign: '→' })
+        return ask(this.leader ?? machine, { what: `transfer ${server}`, sign: '→' }, onFailure)
       case 'propose':
-        return ask(machine, { what: 'propose', sign: detail })
+        return ask(machine, { what: 'propose', sign: detail }, onFailure)
     }
   }
 
-  private add(server: NodeId): void {
+  private add(server: NodeId, onFailure: (tag: string) => void): void {
     if (this.given.groups > 1 && !this.byName.has(server)) return
     const machine = this.byName.get(server) ?? this.enter(server, [])
     this.start(machine)
@@ -250,6 +252,6 @@ export class Playing {
     const configuration = this.stateOf(leader.id)?.log.configuration
     const isMember = configuration !== undefined && memberOf(configuration, server) !== undefined
     // A member that lost its disk is replaced by itself with its new one.
-    ask(leader, { what: `${isMember ? `remove ${server} ` : ''}add ${server}`, sign: '+' })
+    ask(leader, { what: `${isMember ? `remove ${server} ` : ''}add ${server}`, sign: '+' }, onFailure)
   }
 }

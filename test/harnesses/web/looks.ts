@@ -56,6 +56,28 @@ export const fitsTheWidth = async (parts: Locator, count: number): Promise<void>
   }
 }
 
+/** Fails unless all of a part can be seen without scrolling. */
+export const isInView = async (part: Locator): Promise<void> => {
+  const box = await part.boundingBox()
+  const screen = part.page().viewportSize()
+  assert.ok(box !== null && screen !== null)
+  const fits = box.x >= 0 && box.x + box.width <= screen.width && box.y >= 0 && box.y + box.height <= screen.height
+  assert.ok(fits, `${await part.textContent()} is at ${box.x}, ${box.y}`)
+}
+
+type Checks = Readonly<Record<string, Check['check']>>
+
+/** Each check once on a laptop, and once on a phone. */
+export const onEachScreen = (checks: Checks): Checks =>
+  Object.fromEntries(
+    Object.entries(checks).flatMap(([name, check]) =>
+      Object.entries({ laptop, phone }).map(([device, screen]) => [
+        `${name}, on a ${device}`,
+        (page: Page, url: string) => page.setViewportSize(screen).then(() => check(page, url)),
+      ]),
+    ),
+  )
+
 const screens = [360, 1_440].flatMap((width) => (['light', 'dark'] as const).map((colorScheme) => ({ width, colorScheme })))
 
 /** The checks of the page `name`, whose files are in `folder`. With `shots`, each screen becomes a picture there. */

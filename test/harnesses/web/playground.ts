@@ -9,6 +9,7 @@ import { scenariosIn } from '../../../streams/testing/scenario/file.js'
 import { toNdjson } from '../../../streams/testing/trace/line.js'
 import { lineOf, lineWithLengths, resumedLine } from '../../../streams/testing/trace/lineOf.js'
 import { presets } from '../../../web/playground/presets.js'
+import { typingChecks } from './editor.js'
 import { fitsTheWidth, isUsable, laptop, phone } from './looks.js'
 import type { Check, Site } from './site.js'
 
@@ -327,5 +328,5 @@ const checks: Readonly<Record<string, Check['check']>> = {
 export const playground: Site = {
   name: 'playground',
   open: (folder) => Promise.resolve({ url: `${pathToFileURL(folder).href}/index.html`, close: () => Promise.resolve() }),
-  checks: Object.entries(checks).map(([name, check]) => ({ name: `playground: ${name}`, check })),
+  checks: Object.entries({ ...checks, ...typingChecks }).map(([name, check]) => ({ name: `playground: ${name}`, check })),
 }
