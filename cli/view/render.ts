@@ -30,7 +30,15 @@ const blank: Line = []
 const heading = ({ title, startedAt, now }: View, columns: number): Line =>
   spread([piece('rxraft', 'bold'), piece(`  ${title}`)], [piece(`up ${duration(now - startedAt)}`, 'dim')], columns)
 
-const invitation = ({ dashboard, keys = 0 }: View, columns: number): ReadonlyArray<Line> => {
+/** Each server has the dashboard, so another one stands in for a server that has stopped. */
+const dashboardOf = ({ dashboard, rows }: View): string | undefined => {
+  const isStopped = rows.some(({ endpoint, role }) => endpoint === dashboard && role === 'Stopped')
+  return isStopped ? rows.find(({ role }) => role !== 'Stopped')?.endpoint : dashboard
+}
+
+const invitation = (view: View, columns: number): ReadonlyArray<Line> => {
+  const { keys = 0 } = view
+  const dashboard = dashboardOf(view)
   const left = dashboard === undefined ? [] : [piece('dashboard  ', 'dim'), piece(dashboard, 'cyan')]
   const right = keys === 0 ? [] : [piece(`press ${keys === 1 ? 1 : `1–${keys}`} to stop or start a server`, 'bold')]
   return left.length + right.length === 0 ? [] : [spread(left, right, columns)]

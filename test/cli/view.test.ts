@@ -184,3 +184,11 @@ describe('metrics', () => {
     expect([-1, 0, 0.5, 1, 2].map((part) => bar(part, 4))).toEqual(['░░░░', '░░░░', '██░░', '████', '████'])
   })
 })
+
+it('names the dashboard of a server that runs', () => {
+  const addressAfter = (...stopped: ReadonlyArray<string>): string | undefined => {
+    const view = { ...after(...stopped.map((server) => changed(server, { role: 'Stopped' }))), dashboard: 'http://127.0.0.1:7401' }
+    return /dashboard {2}\S+:(\d+)/.exec(plain(100, 20, view).join('\n'))?.[1]
+  }
+  expect([addressAfter('n2'), addressAfter('n1'), addressAfter('n1', 'n2', 'n3')]).toEqual(['7401', '7402', undefined])
+})

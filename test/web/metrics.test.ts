@@ -69,10 +69,10 @@ describe('what the dashboard makes of the metrics', () => {
 describe('the key browser', () => {
   const item = (key: string) => ({ key, value: '', modRevision: 1 })
 
-  it('goes on after the last key, at the revision of the first page', () => {
+  it('goes on after the last key, at the latest revision', () => {
     const next = cursorAfter({ prefix: 'a/' }, { revision: 7, kvs: [item('a/1'), item('a/ü')], more: true })
-    expect(addressOf(next!)).toBe('v1/kv?prefix=a%2F&start=a%2F%C3%BC%00&revision=7&limit=20')
-    expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: true, parts: [] })).toEqual({ prefix: '', start: 'a\0' })
+    expect(addressOf(next!)).toBe('v1/kv?prefix=a%2F&start=a%2F%C3%BC%00&limit=20')
+    expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: true })).toEqual({ prefix: '', start: 'a\0' })
     expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: false })).toBeNull()
     expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [{ keyBase64: '/w==', value: '', modRevision: 1 }], more: true })).toBeNull()
   })

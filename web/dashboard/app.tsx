@@ -2,11 +2,11 @@ import { useEffect, useState } from 'preact/hooks'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { Charts } from './charts.js'
 import { Events } from './events.js'
-import { groupsIn, keysIn, type Moment, remembered } from './metrics.js'
+import { commitsIn, groupsIn, type Moment, remembered } from './metrics.js'
 import { follow, type Heard } from './follow.js'
 import { Headline } from './headline.js'
 import { Keys } from './keysPanel.js'
-import { groupOfPage } from './links.js'
+import { groupOfPage, otherPageIn } from './links.js'
 import { Machines } from './machines.js'
 import { Servers } from './servers.js'
 import { Shards } from './shards.js'
@@ -24,6 +24,7 @@ export const App = () => {
   /** The last state stays on the page while the connection is lost. */
   const [dashboard, setDashboard] = useState<Dashboard | null>(null)
   const [moments, setMoments] = useState<ReadonlyArray<Moment>>([])
+  const [prefix, setPrefix] = useState(() => new URLSearchParams(location.hash.slice(1)).get('prefix') ?? '')
 
   useEffect(() => {
     const leaving = new AbortController()
@@ -36,6 +37,13 @@ export const App = () => {
     })
     return () => leaving.abort()
   }, [authorization])
+
+  // The page may ask only its own server, so it moves as a whole. A token stays with the server that it was given to.
+  useEffect(() => {
+    const mayMove = heard?._tag === 'Lost' && heard.isGone && dashboard !== null && !('authorization' in authorization)
+    const other = mayMove ? otherPageIn(dashboard) : null
+    if (other !== null) location.replace(prefix === '' ? other : `${other}#${new URLSearchParams({ prefix })}`)
+  }, [heard])
 
   const keepToken = (given: string): void => {
     sessionStorage.setItem(tokenName, given)
@@ -55,10 +63,10 @@ export const App = () => {
             <Machines dashboard={dashboard} shards={dashboard.shards} />
           </>
         )}
-        {(dashboard.shards === null || groupOfPage !== null) && <Servers dashboard={dashboard} />}
+        {(dashboard.shards === null || groupOfPage !== null) && <Servers dashboard={dashboard} isOld={lost !== null} />}
         <Charts dashboard={dashboard} moments={moments} />
         <Events notes={dashboard.notes} server={dashboard.server} />
-        <Keys authorization={authorization} hasShards={dashboard.shards !== null} total={keysIn(dashboard)} />
+        <Keys {...{ authorization, prefix }} hasShards={dashboard.shards !== null} commits={commitsIn(dashboard)} onPrefix={setPrefix} />
       </div>
     </>
   )

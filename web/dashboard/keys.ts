@@ -1,3 +1,4 @@
+import { pause } from './follow.js'
 import { messageOf } from './message.js'
 
 /** A key and its value, as `GET /v1/kv` gives them. A key that is not UTF-8 is `keyBase64`. */
@@ -12,40 +13,69 @@ export interface Page {
   readonly revision: number
   readonly kvs: ReadonlyArray<Item>
   readonly more: boolean
-  /** Set if it has the keys of several shards, which have no revision in common. */
-  readonly parts?: unknown
 }
 
 export const pageSize = 20
 
-/** Where a page begins. All pages after the first show the same revision as it, within one shard. */
+/** Where a page begins. */
 export interface Cursor {
   readonly prefix: string
   readonly start?: string
-  readonly revision?: number
 }
 
 /** The address of a page of keys. */
-export const addressOf = ({ prefix, start, revision }: Cursor): string => {
-  const asked = { prefix, start, revision, limit: pageSize }
+export const addressOf = ({ prefix, start }: Cursor): string => {
+  const asked = { prefix, start, limit: pageSize }
   const given = Object.entries(asked).filter(([, value]) => value !== undefined)
   return `v1/kv?${given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}`
 }
 
 /** The cursor after this page. Null if it is the last one, or if its last key cannot stand in an address. */
-export const cursorAfter = ({ prefix, start, revision: first }: Cursor, { kvs, more, revision, parts }: Page): Cursor | null => {
-  const at = start === undefined && parts === undefined ? revision : first
+export const cursorAfter = ({ prefix }: Cursor, { kvs, more }: Page): Cursor | null => {
   const last = kvs.at(-1)?.key
-  return more && last !== undefined ? { prefix, start: `${last}\0`, ...(at !== undefined && { revision: at }) } : null
+  return more && last !== undefined ? { prefix, start: `${last}\0` } : null
 }
 
+const againMs = 1_000
+/** A server that is cut off closes no connection. */
+const patienceMs = 30_000
+
 /** A page of keys, or a sentence that says why there is none. */
-export const readKeys = async (cursor: Cursor, authorization: HeadersInit): Promise<Page | string> => {
+const readKeys = async (cursor: Cursor, authorization: HeadersInit, leaving: AbortSignal): Promise<Page | string> => {
   try {
-    const response = await fetch(addressOf(cursor), { headers: authorization, cache: 'no-store' })
+    const signal = AbortSignal.any([leaving, AbortSignal.timeout(patienceMs)])
+    const response = await fetch(addressOf(cursor), { headers: authorization, cache: 'no-store', signal })
     return response.ok ? ((await response.json()) as Page) : await messageOf(response)
   } catch {
     return 'The server does not answer.'
+  }
+}
+
+interface Following {
+  readonly authorization: HeadersInit
+  /** A number that changes whenever a key may have changed. */
+  readonly version: () => number
+  readonly signal: AbortSignal
+}
+
+/**
+ * Reads a page of keys again after each change and each failure, until `signal` is aborted. It pauses a second after each
+ * read, so a busy or slow cluster gets no pile of them.
+ */
+export const followKeys = async (
+  cursor: Cursor,
+  { authorization, version, signal }: Following,
+  emit: (page: Page | string) => void,
+): Promise<void> => {
+  let shown: number | null = null
+  while (!signal.aborted) {
+    const wanted = version()
+    if (wanted !== shown) {
+      const page = await readKeys(cursor, authorization, signal)
+      shown = typeof page === 'string' ? null : wanted
+      if (!signal.aborted) emit(page)
+    }
+    await pause(againMs)
   }
 }
 

@@ -1,7 +1,7 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
-import { addressOf, hexOf, type Item, type Page, type Cursor, cursorAfter, readKeys, textOf } from './keys.js'
+import { addressOf, hexOf, type Item, type Page, type Cursor, cursorAfter, followKeys, textOf } from './keys.js'
 
 /**
  * The bytes of a value that are shown at first, as text and as hex. Four characters of base64 stand for three bytes.
@@ -64,26 +64,28 @@ const Table = ({ page: { revision, kvs }, isHex }: { readonly page: Page; readon
 interface KeysProps {
   readonly authorization: HeadersInit
   readonly hasShards: boolean
-  /** The number of keys that the header shows. */
-  readonly total: number
+  /** The number of committed entries. */
+  readonly commits: number
+  /** What the reader has typed. */
+  readonly prefix: string
+  readonly onPrefix: (prefix: string) => void
 }
 
-/**
- * The keys of the store, page by page. They are read when the user asks, and the first page also when `total` changes.
- */
-export const Keys = ({ authorization, hasShards, total }: KeysProps) => {
-  const [prefix, setPrefix] = useState('')
+/** The keys of the store, page by page. The shown page follows each change. */
+export const Keys = ({ authorization, hasShards, commits, prefix, onPrefix }: KeysProps) => {
   /** The cursors of the pages up to the one that is shown. */
-  const [cursors, setCursors] = useState<ReadonlyArray<Cursor>>([{ prefix: '' }])
+  const [cursors, setCursors] = useState<ReadonlyArray<Cursor>>([{ prefix }])
   const [page, setPage] = useState<Page | string | null>(null)
   const [isHex, setHex] = useState(false)
   const cursor = cursors.at(-1)!
+  const latest = useRef(commits)
+  latest.current = commits
 
   useEffect(() => {
-    let isLate = false
-    void readKeys(cursor, authorization).then((read) => isLate || setPage(read))
-    return () => void (isLate = true)
-  }, [cursor, authorization, cursors.length === 1 && total])
+    const leaving = new AbortController()
+    void followKeys(cursor, { authorization, version: () => latest.current, signal: leaving.signal }, setPage)
+    return () => leaving.abort()
+  }, [cursor, authorization])
 
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
@@ -95,7 +97,7 @@ export const Keys = ({ authorization, hasShards, total }: KeysProps) => {
     <Panel title="Keys" kind="major" note={hasShards && <span class="faint">of one shard at a time</span>}>
       <form class="asked" onSubmit={submit}>
         <label for="prefix">Begin with</label>
-        <input id="prefix" class="code" value={prefix} onInput={({ currentTarget }) => setPrefix(currentTarget.value)} />
+        <input id="prefix" class="code" value={prefix} onInput={({ currentTarget }) => onPrefix(currentTarget.value)} />
         <button type="submit">Read</button>
         <button type="button" disabled={cursors.length === 1} onClick={() => setCursors(cursors.slice(0, -1))}>
           Back

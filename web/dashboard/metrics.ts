@@ -83,3 +83,6 @@ export const remembered = (moments: ReadonlyArray<Moment>, at: number, groups: R
 }
 
 export const keysIn = (dashboard: Dashboard): number => sum(groupsIn(dashboard).map((group) => highest(group, 'keys')))
+
+/** The committed entries of all groups. No key changes while this number stays. */
+export const commitsIn = (dashboard: Dashboard): number => sum(groupsIn(dashboard).map((group) => highest(group, 'commitIndex')))

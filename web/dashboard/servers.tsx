@@ -29,8 +29,8 @@ const columns: ReadonlyArray<{
 
 const counted = (n: number | null | undefined): string | null => (n === null || n === undefined ? null : count(n))
 
-/** The members. Each name leads to the dashboard of that server. */
-export const Servers = ({ dashboard }: { readonly dashboard: Dashboard }) => (
+/** The members. Each name leads to the dashboard of that server. An old role would pass for the present one. */
+export const Servers = ({ dashboard, isOld }: { readonly dashboard: Dashboard; readonly isOld: boolean }) => (
   <Panel title={groupOfPage === null ? 'Servers' : `Servers of group ${groupOfPage}`} wide>
     <table class="servers">
       <thead>
@@ -51,7 +51,7 @@ export const Servers = ({ dashboard }: { readonly dashboard: Dashboard }) => (
               {member.url === null || member.id === dashboard.server ? member.id : <a href={pageAt(member.url)}>{member.id}</a>}
             </th>
             <td>
-              <Role of={member.figures?.role ?? 'Down'} />
+              {isOld ? <span class="role Down">unknown</span> : <Role of={member.figures?.role ?? 'Down'} />}
               {!member.votes && <span class="faint aside">no vote</span>}
               {fullDisksIn(groupsIn(dashboard)).includes(member.id) && <span class="state Degraded aside">disk nearly full</span>}
             </td>

@@ -1,5 +1,19 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { exhaustMap, filter, map, merge, type Observable, share, type Subscription, takeUntil, tap, timer } from 'rxjs'
+import {
+  concat,
+  defer,
+  EMPTY,
+  exhaustMap,
+  filter,
+  map,
+  merge,
+  type Observable,
+  share,
+  type Subscription,
+  takeUntil,
+  tap,
+  timer,
+} from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
@@ -16,7 +30,7 @@ import { noSuchPath, notRunning } from './refused.js'
 import { eventHeaders } from '../../base/http/live.js'
 import { survey } from './dashboardGroups.js'
 import type { HttpContext } from './httpContext.js'
-import { metricsOfMembers } from './memberMetrics.js'
+import { metricsOfMembers, silentUrls } from './memberMetrics.js'
 import { pageAnswer, type PageFile } from './pages.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked, Route } from './route.js'
@@ -53,6 +67,15 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
     tap((seen) => feed.change((draft) => assignChanges(draft, { ...draft, ...seen, at: now() }))),
     share(),
   )
+  // A page moves on when its server closes. It may ask no other server, so it learns here which ones close too.
+  const parted$ = defer(() => silentUrls(context)).pipe(
+    tap((silent) =>
+      feed.change(({ members, machines }) => {
+        for (const one of [...members, ...machines]) if (one.url !== null && silent.includes(one.url)) one.url = null
+      }),
+    ),
+    share(),
+  )
 
   const follow = ({ context, req, res, route }: Asked): void => {
     if (followers.size >= maxFollowers) return reply(context, res, tooMany)
@@ -68,7 +91,9 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
     const end = (why: HttpAnswer): void => (res.headersSent ? void res.end() : reply(context, res, why))
     const complete = (): void => end(notRunning())
     res.on('close', () => followers.delete(req))
-    subscribeFor(res, looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing)))), { next, complete })
+    const live$ = looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing))))
+    const last$ = defer(() => (res.headersSent ? parted$ : EMPTY))
+    subscribeFor(res, concat(live$, last$), { next, complete })
   }
   return { collecting, follow }
 }

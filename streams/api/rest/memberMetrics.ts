@@ -1,5 +1,7 @@
 import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, type SchedulerLike, timeout } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
+import { originOf } from '../../base/http/connector.js'
+import { exchange } from '../../base/http/exchange.js'
 import type { Member } from '../../kv/dashboard/state.js'
 import type { HttpContext } from './httpContext.js'
 
@@ -22,6 +24,18 @@ export const metricsOfMembers = (
   const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
     orSilent(gateway.metrics(id) ?? of(null), options.scheduler).pipe(map((figures) => ({ id, url: addresses.urlOf(id), votes, figures })))
   return forkJoin(membersIn(configuration, options.server.id).map(memberAt)).pipe(defaultIfEmpty([]))
+}
+
+const probe = { method: 'GET', path: '/livez', headers: {}, body: new Uint8Array(0) }
+const maxProbeBytes = 1 << 16
+
+/** The addresses at which other members answer no client. Emits once, within a second. Never fails. */
+export const silentUrls = ({ addresses, connector, options }: HttpContext): Observable<ReadonlyArray<string>> => {
+  const others = addresses.urls().filter((url) => url !== addresses.urlOf(options.server.id))
+  return forkJoin(others.map((url) => orSilent(exchange(connector, originOf(url), probe, maxProbeBytes), options.scheduler))).pipe(
+    map((answers) => others.filter((_, i) => answers[i]?._tag !== 'Responded')),
+    defaultIfEmpty([]),
+  )
 }
 
 /** This server is in the list even before it joins and after it was removed. */

@@ -41,7 +41,7 @@ export type Vitals = Pick<StatusMetrics, 'role' | 'term' | 'leader' | 'commitInd
 
 export interface Member<Metrics = StatusMetrics> {
   readonly id: string
-  /** Where it answers clients. */
+  /** Where it answers clients. In the last state before a server closes, it is null for a member that answers none. */
   readonly url: string | null
   /** False for learners, and for a server that is not in the cluster yet or no more. */
   readonly votes: boolean

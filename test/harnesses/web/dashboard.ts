@@ -6,7 +6,8 @@ import type { Page } from 'playwright-core'
 import { exhaustMap, filter, firstValueFrom, timer } from 'rxjs'
 import { Servers } from '../cluster/servers.js'
 import { freePortBase } from '../../e2e/processes.js'
-import { fitsTheWidth, phone, staysInPlace } from './looks.js'
+import { startLocalCluster } from './localCluster.js'
+import { fitsTheWidth, onEachScreen, phone, staysInPlace } from './looks.js'
 import type { Check, Site } from './site.js'
 
 /** Servers on a busy machine must not stand for election. */
@@ -234,6 +235,81 @@ const checks: Readonly<Record<string, Check['check']>> = {
   },
 }
 
+/** Longer than the page waits for a silent server, and for its next try. */
+const beyondSilenceMs = 8_000
+
+/** The page shows what is true now, while the keys of `rxraft start` stop and start its servers. */
+const localChecks = onEachScreen({
+  'n1 stops while it leads, and the page and the terminal move to a server that answers': async (page) => {
+    const { running, urlOf, press, close } = await startLocalCluster()
+    try {
+      await running.says(new RegExp(`dashboard  ${urlOf(1)} `))
+      const response = await page.goto(urlOf(1))
+      assert.match(response?.headers()['content-security-policy'] ?? '', /connect-src 'self';/)
+      await verdictOn(page, /^Healthy/)
+      await leaderOn(page).filter({ hasText: 'n1' }).waitFor()
+      await page.getByLabel('Begin with').fill('half a <key>')
+      press('1')
+      await verdictOn(page, /^Degraded.*n1 does not answer n2/)
+      await running.says(new RegExp(`dashboard  ${urlOf(2)} `))
+      await page.waitForTimeout(beyondSilenceMs)
+      assert.equal(new URL(page.url()).origin, urlOf(2))
+      const leader = await leaderOn(page).innerText()
+      assert.match(leader, /^n[23]$/)
+      assert.match(await page.getByRole('region', { name: 'Events' }).innerText(), leader === 'n2' ? /won term/ : /n3/)
+      assert.equal(await page.getByLabel('Begin with').inputValue(), 'half a <key>')
+
+      // All servers end together, so the page has nowhere to go.
+      assert.equal((await running.kill('SIGINT')).code, 0)
+      await page.waitForTimeout(beyondSilenceMs)
+      await verdictOn(page, /^Unknown/)
+      assert.equal(await leaderOn(page).count(), 0)
+    } finally {
+      await close()
+    }
+  },
+
+  'the keys follow an overwritten value on each page, and a cluster that recovers': async (page) => {
+    const { urlOf, operate, press, close } = await startLocalCluster()
+    const shows = (name: string): Promise<void> => page.getByRole('cell', { name, exact: true }).waitFor()
+    try {
+      const keys = Array.from({ length: 25 }, (_, i) => `${JSON.stringify({ key: `${10 + i}`, value: `old ${10 + i}` })}\n`)
+      await operate(['import', '-'], keys.join(''))
+      await page.goto(urlOf(1))
+      await shows('old 10')
+      await operate(['put', '10', '<b>new</b>'])
+      await shows('<b>new</b>')
+      await page.getByRole('button', { name: 'More' }).click()
+      await shows('old 34')
+      await operate(['put', '34', 'newer'])
+      await shows('newer')
+      press('2')
+      press('3')
+      await verdictOn(page, /^Unavailable/)
+      await page.getByRole('button', { name: 'Read' }).click()
+      await page.getByRole('alert').waitFor()
+      press('2')
+      await shows('<b>new</b>')
+      await page.waitForTimeout(beyondSilenceMs)
+      assert.equal(await page.getByRole('alert').count(), 0)
+    } finally {
+      await close()
+    }
+  },
+
+  'the page leaves a server that is killed': async (page) => {
+    const { servers, close } = await serving(ids)
+    try {
+      await page.goto(servers.urlOf('n1'))
+      await verdictOn(page, /^Healthy/)
+      await servers.end('n1')
+      await verdictOn(page, /^Degraded.*n1 does not answer n2/)
+    } finally {
+      await close()
+    }
+  },
+})
+
 /** Three real servers of this build serve it. */
 export const dashboard: Site = {
   name: 'dashboard',
@@ -242,5 +318,5 @@ export const dashboard: Site = {
     servers = cluster.servers
     return { url: servers.urlOf('n1'), close: cluster.close }
   },
-  checks: Object.entries(checks).map(([name, check]) => ({ name: `dashboard: ${name}`, check })),
+  checks: Object.entries({ ...localChecks, ...checks }).map(([name, check]) => ({ name: `dashboard: ${name}`, check })),
 }
