@@ -1,6 +1,13 @@
 import * as t from 'io-ts'
 import { maxProblemLength } from '../../src/store/reduce/rootReducer.js'
-import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type Remark } from '../../streams/open/admin/dashboard.js'
+import {
+  type FeedItem,
+  type FeedPage,
+  type LastThrow,
+  type LiveCommand,
+  maxShownCommands,
+  type Remark,
+} from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import { decoded } from '../client/memberLines.js'
 import { Line } from '../replicas/follow.js'
@@ -9,6 +16,8 @@ import { count, counted } from '../view/format.js'
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
 const maxKeptLength = 16 << 20
 const maxChanges = 20
+/** The last errors of so many reducers stay when older commands are dropped. A replica keeps as many. */
+const maxLastErrors = 64
 
 const Patch = t.intersection([t.type({ op: t.string, path: t.array(t.union([t.string, t.number])) }), t.partial({ value: t.unknown })])
 
@@ -61,6 +70,8 @@ export class Feed {
   private serial = Date.now() * 1_000
   private droppedSerial = 0
   private lastIndex = Infinity
+  /** The last error of each type. The oldest comes first. */
+  private readonly lastErrors = new Map<string, LastThrow & { readonly index: number; readonly serial: number }>()
 
   constructor(private readonly showsPayloads: boolean) {}
 
@@ -84,22 +95,43 @@ export class Feed {
     return { items, last: this.serial, problem: this.problem }
   }
 
-  /** Forgets the oldest items, until at most `length` characters remain. */
-  shrink(length: number): void {
-    let dropped = 0
-    for (const { serial, json } of this.kept) {
-      if (this.length <= length) break
+  /** The newest comes first. */
+  get lastThrows(): ReadonlyArray<LastThrow> {
+    return [...this.lastErrors.values()].sort((a, b) => b.index - a.index).map(({ type, at }) => ({ type, at }))
+  }
+
+  /**
+   * Adds the last errors of replicas, unless it has later ones. A replica of a scan may have applied an error late, so
+   * the earliest time counts.
+   */
+  recall(texts: ReadonlyArray<string>): void {
+    const lines = texts.map((text) => decoded(Line, text)).filter((line) => line !== null && 'index' in line)
+    lines.sort((a, b) => a.index - b.index || (a.at ?? Number.MAX_VALUE) - (b.at ?? Number.MAX_VALUE))
+    for (const line of lines)
+      if (line.type !== undefined && line.index > (this.lastErrors.get(line.type)?.index ?? 0))
+        this.addCommand(line, line.type, line.at ?? null)
+  }
+
+  /** Forgets all items, and why none arrived. */
+  clear(): void {
+    this.lastErrors.clear()
+    this.shrink(0)
+    this.problem = null
+  }
+
+  /** Forgets the oldest items except the last errors, until at most `length` characters remain. */
+  private shrink(length: number): void {
+    const spared = new Set(Array.from(this.lastErrors.values(), ({ serial }) => serial))
+    this.kept = this.kept.filter(({ serial, json }) => {
+      if (this.length <= length || spared.has(serial)) return true
       this.length -= json.length
-      this.droppedSerial = serial
-      dropped++
-    }
-    this.kept = this.kept.slice(dropped)
+      this.droppedSerial = Math.max(this.droppedSerial, serial)
+      return false
+    })
   }
 
   private begin(after: number, lastErrors: ReadonlyArray<string>, at: number): void {
-    const seen = this.lastIndex < Infinity ? this.lastIndex : 0
-    for (const line of lastErrors.map((text) => decoded(Line, text)))
-      if (line !== null && 'index' in line && line.type !== undefined && line.index > seen) this.addCommand(line, line.type, null)
+    this.recall(lastErrors)
     const missed = after - this.lastIndex
     if (missed > 0)
       this.add({
@@ -132,6 +164,10 @@ export class Feed {
         .map(({ op, path, value }) => ({ op, path: path.map(String), value: textOf(value) })),
       changeCount: line.patches?.length ?? null,
     })
+    if (problem === undefined) return
+    this.lastErrors.delete(type)
+    this.lastErrors.set(type, { type, at, index, serial: this.serial })
+    for (const oldest of this.lastErrors.keys()) if (this.lastErrors.size > maxLastErrors) this.lastErrors.delete(oldest)
   }
 
   private add(item: LiveCommand | Remark): void {

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { defer, filter, finalize, first, from, map, type Observable, of, race, repeat, switchMap, tap } from 'rxjs'
+import { defer, filter, finalize, first, forkJoin, from, map, type Observable, of, race, repeat, switchMap, tap } from 'rxjs'
 import { isSameAddress } from '../../src/raft/state/address.js'
 import { decoded } from '../client/memberLines.js'
 import { done, type Outcome } from '../outcome.js'
@@ -11,6 +11,8 @@ import type { Feed } from './feed.js'
 import { readersOf, type Survey } from './survey.js'
 
 const againMs = 500
+/** The commands begin after this time, even if a replica has not sent its last errors. */
+const recallMs = 1_000
 const maxPatchBytes = 256_000
 
 /** Fills the feed from one replica at a time, and empties it at the end. `survey$` replays its last survey. */
@@ -18,15 +20,42 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
   survey$.pipe(
     first(),
     switchMap((survey) => {
-      const replica = readersOf(survey).find(({ status }) => status?.store !== null || status.isScan)
-      return replica === undefined
-        ? of('No ready replica shows its commands. That needs a store, or a scan.')
-        : race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))
+      const readers = readersOf(survey).filter(hasCommands)
+      const [replica] = readers
+      if (replica === undefined) return of(whyNoCommands(survey))
+      // A replica that has restarted from a snapshot lacks the errors before it, so all are asked.
+      const recalled$ = readers.length === 1 ? of([]) : forkJoin(readers.map((one) => lastErrorsOf(survey.cluster, one)))
+      return recalled$.pipe(
+        tap((lastErrors) => feed.recall(lastErrors.flat())),
+        switchMap(() => race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))),
+      )
     }),
     tap((problem) => (feed.problem = problem)),
     repeat({ delay: againMs }),
-    finalize(() => feed.shrink(0)),
+    finalize(() => feed.clear()),
   )
+
+const hasCommands = ({ status }: Asked): boolean => status !== null && (status.store !== null || status.isScan === true)
+
+const whyNoCommands = ({ members }: Survey): string => {
+  if (members.every(({ status }) => status === null)) return 'No replica answers.'
+  if (!members.some(hasCommands)) return 'These replicas show no commands. That needs a store, or a scan.'
+  return members.some(({ status }) => status?.role === 'Leader') ? 'No replica is ready.' : 'The cluster has no leader.'
+}
+
+/** Reads only the first line of a replica's commands. A replica that does not answer has no errors. */
+const lastErrorsOf = async (cluster: Cluster, replica: Asked): Promise<ReadonlyArray<string>> => {
+  let lastErrors: ReadonlyArray<string> = []
+  const onOutput = (piece: Buffer): Promise<Outcome> => {
+    const line = decoded(Line, piece.toString().split('\n', 1).join())
+    if (line !== null && 'after' in line) lastErrors = line.lastErrors ?? []
+    return Promise.resolve(done())
+  }
+  const request = { _tag: 'Follow', prefix: '', withPatches: false, withLastErrors: true } as const
+  const signal = AbortSignal.timeout(recallMs)
+  await askOne(cluster, replica, { request, timeoutMs: null, onOutput, result: t.unknown, onResult: () => done(), signal })
+  return lastErrors
+}
 
 /** The poll notices a frozen replica much earlier than the connection does. */
 const silenceOf = (replica: Asked, survey$: Observable<Survey>): Observable<string> =>

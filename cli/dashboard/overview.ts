@@ -1,5 +1,5 @@
 import { addressText } from '../../src/raft/state/address.js'
-import type { Figures, Overview } from '../../streams/open/admin/dashboard.js'
+import type { Activity, Figures, LastThrow, Overview } from '../../streams/open/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
 import { ownConditions } from '../replicas/conditionNotes.js'
 import { newestFirst, unlocatedAmong } from '../replicas/status.js'
@@ -23,11 +23,21 @@ export const learn = (before: Knowledge | null, latest: Survey): Knowledge => {
     : { latest, answered, minute }
 }
 
-export const overviewOf = ({ latest, answered, minute }: Knowledge, hasArchive: boolean): Overview => {
+/** A replica forgets an error after a day, but it finds older ones again when it replays its log. */
+const throwsMs = 24 * 3_600_000
+
+export const overviewOf = (
+  { latest, answered, minute }: Knowledge,
+  hasArchive: boolean,
+  throws: ReadonlyArray<LastThrow> = [],
+): Overview => {
   const { members } = answered ?? latest
   const figures = figuresOf(members, minute)
+  const lastThrows = throws.filter(({ at }) => at === null || latest.at - at < throwsMs)
   return {
     ...figures,
+    activities: [...figures.activities, ...uncounted(lastThrows, figures)],
+    lastThrows,
     cluster: members.flatMap(({ clusterName }) => clusterName ?? [])[0] ?? null,
     at: answered?.at ?? null,
     verdict: verdictOf(latest.members, figures),
@@ -35,6 +45,15 @@ export const overviewOf = ({ latest, answered, minute }: Knowledge, hasArchive: 
     notes: notesOn(members),
     hasArchive,
   }
+}
+
+/** A row for each reducer of a store that has thrown, although no counter has it since a restart. */
+const uncounted = (throws: ReadonlyArray<LastThrow>, { store, activities, intervals }: Figures): ReadonlyArray<Activity> => {
+  const none = intervals.map(() => 0)
+  const idle = { runs: none, failures: none, declines: none, declined: 0, runsSinceStart: 0, failuresSinceStart: 0, durations: null }
+  return throws
+    .filter(({ type }) => store !== null && !activities.some(({ kind, name }) => kind === 'reducer' && name === type))
+    .map(({ type }) => ({ kind: 'reducer', name: type, ...idle }))
 }
 
 const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures => {

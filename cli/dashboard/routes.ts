@@ -31,10 +31,10 @@ export const routesOf = (sources: Sources): ReadonlyMap<string, Route> =>
   new Map(Object.entries({ overview, commands, state, history }).map(([name, route]) => [`api/${name}`, route(sources)]))
 
 const overview =
-  ({ knowledge, archive, onVisit }: Sources): Route =>
+  ({ knowledge, feed, archive, onVisit }: Sources): Route =>
   () => {
     onVisit()
-    return json(200, overviewOf(knowledge(), archive !== null))
+    return json(200, overviewOf(knowledge(), archive !== null, feed.lastThrows))
   }
 
 /** A page asks each second, so the log names each visitor once a minute. */

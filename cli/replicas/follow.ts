@@ -13,6 +13,7 @@ import { type Cluster, withCluster } from './cluster.js'
 const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
   t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
+  t.partial({ at: t.union([t.number, t.null]) }),
 ])
 export const Line = t.union([
   Change,

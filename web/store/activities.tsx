@@ -6,7 +6,7 @@ import { boundText, sum, within } from '../dashboard/metrics.js'
 import { Panel } from '../look/panel.js'
 import { commandsWith, useLatest } from './api.js'
 import { linkTo } from './place.js'
-import { timeOf } from './texts.js'
+import { dateOf } from './texts.js'
 
 interface Column {
   readonly title: string
@@ -36,17 +36,22 @@ const keyOf = ({ kind, name }: Activity): string => `${kind} ${name}`
 
 const isIdle = ({ runs }: Activity): number => Number(sum(runs) === 0)
 
+/** It is greatest for the reducer that has thrown last, and 0 for code without a known error. */
+const recencyOf = (lastThrows: Overview['lastThrows'], { kind, name }: Activity): number =>
+  lastThrows.toReversed().findIndex(({ type }) => kind === 'reducer' && type === name) + 1
+
+const byTrouble = (lastThrows: Overview['lastThrows'], a: Activity, b: Activity): number =>
+  b.failuresSinceStart - a.failuresSinceStart || recencyOf(lastThrows, b) - recencyOf(lastThrows, a) || isIdle(a) - isIdle(b)
+
 /** A sortable table of the application's code, and the charts of the chosen row. At first, failures come first. */
-export const Activities = ({ activities, intervals }: Pick<Overview, 'activities' | 'intervals'>) => {
+export const Activities = ({ activities, intervals, lastThrows }: Pick<Overview, 'activities' | 'intervals' | 'lastThrows'>) => {
   const [order, setOrder] = useState({ title: 'Failed', isAscending: false })
   const [chosenKey, choose] = useState<string | null>(null)
   const seconds = sum(intervals.map(({ ms }) => ms)) / 1_000
   const column = columns.find(({ title }) => title === order.title)
   const compare = (a: Activity, b: Activity): number =>
     column === undefined ? a.name.localeCompare(b.name) : (column.figure(a, seconds) ?? -1) - (column.figure(b, seconds) ?? -1)
-  const sorted = activities.toSorted(
-    (a, b) => (order.isAscending ? compare(a, b) : compare(b, a)) || b.failuresSinceStart - a.failuresSinceStart || isIdle(a) - isIdle(b),
-  )
+  const sorted = activities.toSorted((a, b) => (order.isAscending ? compare(a, b) : compare(b, a)) || byTrouble(lastThrows, a, b))
   const chosen = sorted.find((one) => keyOf(one) === chosenKey) ?? sorted[0]
   const direction = order.isAscending ? 'ascending' : 'descending'
   const heading = (title: string, kind: string) => (
@@ -83,7 +88,7 @@ export const Activities = ({ activities, intervals }: Pick<Overview, 'activities
           </table>
         </div>
         {chosen === undefined && <p class="faint">Nothing has run yet.</p>}
-        {chosen?.kind === 'reducer' && chosen.failuresSinceStart > 0 && (
+        {chosen?.kind === 'reducer' && (chosen.failuresSinceStart > 0 || recencyOf(lastThrows, chosen) > 0) && (
           <LastError key={chosen.name} type={chosen.name === unknownReducer ? null : chosen.name} />
         )}
       </Panel>
@@ -169,7 +174,7 @@ export const LastError = ({ type }: { readonly type: string | null }) => {
         <span class="faint">The replicas' logs say where earlier errors were thrown.</span>
       ) : (
         <code class="bad">
-          {timeOf(last.at)} {last.problem}
+          {last.at === null ? 'earlier' : <time dateTime={new Date(last.at).toISOString()}>{dateOf(last.at)}</time>} {last.problem}
         </code>
       )}
     </p>

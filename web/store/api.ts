@@ -86,11 +86,11 @@ export const commandsWith = (filter: string): Observable<FeedPage> =>
     )
   })
 
-/** A read may try several replicas in turn, and is repeated while none answers. */
+/** A read may try several replicas in turn, and is repeated while none answers or no leader confirms it. */
 export const partAt = (path: Path, range: Query = {}): Observable<Part | Refusal> =>
   get<Part>('state', { path: JSON.stringify(path), ...range }, 6 * patienceMs).pipe(
     repeat({ delay: 2 * pollMs }),
-    takeWhile((answer) => answer instanceof Refusal && [0, 429, 503].includes(answer.status), true),
+    takeWhile((answer) => (answer instanceof Refusal ? [0, 429, 503].includes(answer.status) : answer.isStale), true),
   )
 
 export const historyOf = (path: Path, before: string | null): Observable<SearchEvent> =>

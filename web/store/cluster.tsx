@@ -16,7 +16,7 @@ export const Cluster = ({ overview }: { readonly overview: Overview }) => {
       <Members members={members} />
       <Rate title="Commits" moments={intervals.map((one) => ({ ...one, rate: (1_000 * one.commits) / one.ms }))} />
       {store !== null && <Activities {...overview} />}
-      {scan !== undefined && <Outcomes activity={scan} intervals={intervals} />}
+      {scan !== undefined && <Outcomes activity={scan} {...overview} />}
       {due.length > 0 && <DueWork due={due} />}
       {notes.length > 0 && (
         <Panel title="Notes" kind="major" wide={due.length === 0}>

@@ -42,7 +42,7 @@ export const Commands = ({ filter }: { readonly filter: string }) => {
           No commands arrive now. {live.problem}
         </p>
       )}
-      {shown?.items.length === 0 && (
+      {shown?.items.length === 0 && shown.problem === null && (
         <p class="faint">No recent command matches. Older commands are in the archive, if the store has one.</p>
       )}
       <ol class="feed">

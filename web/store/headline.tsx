@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks'
 import { count, duration, size } from '../../streams/api/eventLog/format.js'
-import type { Overview } from '../../streams/open/admin/dashboard.js'
+import { type LastThrow, type Overview, scanReducer } from '../../streams/open/admin/dashboard.js'
 import { Summary, type Totals } from '../dashboard/summary.js'
 import { linkTo } from './place.js'
 import { dateOf, timeOf } from './texts.js'
@@ -13,10 +13,10 @@ interface HeadlineProps {
 
 /** The name of the cluster, the links to the views, and the verdict. */
 export const Headline = ({ overview, views, view }: HeadlineProps) => {
-  const { cluster, at, verdict, refusals } = overview
+  const { cluster, at, verdict, refusals, lastThrows } = overview
   const name = cluster ?? 'rxraft'
   const age = verdict.health === 'Unknown' && at !== null ? [`This data is old: it is from ${dateOf(at)}.`] : []
-  const findings = [...age, ...verdict.findings, ...(refusals === null ? [] : [refusals])]
+  const findings = [...age, ...verdict.findings, ...lastThrows.slice(0, 1).map(sentenceOn), ...(refusals === null ? [] : [refusals])]
   useEffect(() => void (document.title = `${verdict.health} · ${name}`), [verdict.health, name])
   return (
     <header>
@@ -35,6 +35,9 @@ export const Headline = ({ overview, views, view }: HeadlineProps) => {
     </header>
   )
 }
+
+const sentenceOn = ({ type, at }: LastThrow): string =>
+  `The reducer ${type === scanReducer ? 'of the scan' : type} ${at === null ? 'threw earlier' : `last threw on ${dateOf(at)}`}.`
 
 const totalsOf = ({ members, store, archiveLagMs, pages }: Overview): Totals => {
   const up = ['Replicas up', `${members.filter(({ figures }) => figures !== null).length} of ${members.length}`] as const

@@ -9,7 +9,11 @@ export const scanIn = ({ activities }: Overview): Activity | undefined =>
   activities.find(({ kind, name }) => kind === 'reducer' && name === scanReducer)
 
 /** How the commands of a scan have ended. The table is also the legend of the chart. */
-export const Outcomes = ({ activity, intervals }: { readonly activity: Activity } & Pick<Overview, 'intervals'>) => {
+export const Outcomes = ({
+  activity,
+  intervals,
+  lastThrows,
+}: { readonly activity: Activity } & Pick<Overview, 'intervals' | 'lastThrows'>) => {
   const { runs, failures, declined, runsSinceStart, failuresSinceStart } = activity
   const counts = { applied: sum(runs) - declined - sum(failures), declined, threw: sum(failures) }
   const seconds = Math.min(60, sum(intervals.map(({ ms }) => ms)) / 1_000)
@@ -31,7 +35,7 @@ export const Outcomes = ({ activity, intervals }: { readonly activity: Activity 
         <p class="faint">
           Since the replicas started, {count(failuresSinceStart)} of {count(runsSinceStart)} commands threw.
         </p>
-        {failuresSinceStart > 0 && <LastError type={null} />}
+        {(failuresSinceStart > 0 || lastThrows.length > 0) && <LastError type={null} />}
       </Panel>
       <Runs title="Commands" activity={activity} intervals={intervals} />
     </>

@@ -69,6 +69,12 @@ export interface Figures {
   readonly activities: ReadonlyArray<Activity>
 }
 
+/** When the reducer of a type of commands has last thrown. The time is null if no replica knows it. */
+export interface LastThrow {
+  readonly type: string
+  readonly at: number | null
+}
+
 /** The answer of `api/overview`. */
 export interface Overview extends Figures {
   readonly cluster: string | null
@@ -77,6 +83,8 @@ export interface Overview extends Figures {
   readonly verdict: Verdict
   /** A sentence about refused commands. They do not affect the verdict, because any page can cause them. */
   readonly refusals: string | null
+  /** The newest comes first. They outlast the counters of a replica that restarts, and do not affect the verdict. */
+  readonly lastThrows: ReadonlyArray<LastThrow>
   /** Advice and facts that do not affect the verdict. */
   readonly notes: ReadonlyArray<string>
   readonly hasArchive: boolean
@@ -101,7 +109,7 @@ export interface Remark {
 }
 
 export interface LiveCommand extends Omit<ShownCommand, 'at'> {
-  /** Null for an error from before the dashboard has followed the commands. */
+  /** Null for an earlier error whose time no replica knows. */
   readonly at: number | null
   readonly outcome: string
   readonly problem: string | null

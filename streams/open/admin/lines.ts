@@ -34,21 +34,26 @@ export const thrownInStore = (replica$: Observable<ReplicaState>): Observable<Th
     filter(({ changes }) => changes.some(hasThrown)),
     mergeMap(({ changes }) => changes.filter(hasThrown)),
     map((change) => {
-      const text = storeLine(change, true)
+      const text = storeLine(change, true, { at: change.now })
       return { type: change.command!.type, bytes: text.length, line: () => text }
     }),
   )
 
 const hasThrown = ({ command, problem }: ReplicaChange): boolean => command !== null && problem !== null && problem !== declinedProblem
 
+/** Only a last error has a time, because other lines are read as they happen. It is null if it is not known. */
+interface Timed {
+  readonly at?: number | null
+}
+
 /** A change without a command has replaced the whole state. */
-const storeLine = (change: ReplicaChange, withPatches: boolean): string => {
+const storeLine = (change: ReplicaChange, withPatches: boolean, time: Timed = {}): string => {
   const { index, command, problem, patches } = change
   const position = positionText(change)
   if (command === null) return toJson({ index, position, outcome: 'Replaced' })
   const outcome = hasThrown(change) ? 'Threw' : problem === null ? 'Reduced' : 'Declined'
   const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
-  return toJson({ index, position, outcome, ...command, ...more })
+  return toJson({ index, position, outcome, ...command, ...more, ...time })
 }
 
 export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>): Lines => ({
@@ -60,24 +65,24 @@ export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, m
   ),
 })
 
-export const thrownInScan = ({ thrown$ }: LiveScan): Observable<ThrownCommand> =>
+export const thrownInScan = ({ thrown$, appliedAt }: LiveScan): Observable<ThrownCommand> =>
   thrown$.pipe(
     filter((change) => change._tag === 'Command'),
-    map((change) => ({ ...change, patches: noPatches })),
-    map((change) => ({ type: typeOf(change.command), bytes: change.bytes, line: () => scanLine(change, Infinity) })),
+    map((change) => ({ ...change, patches: noPatches, at: appliedAt() })),
+    map(({ at, ...change }) => ({ type: typeOf(change.command), bytes: change.bytes, line: () => scanLine(change, Infinity, { at }) })),
   )
 
 /** A throw changes nothing, and the command's own function would keep the state of that time in the memory. */
 const noPatches = (): ReadonlyArray<never> => []
 
-const scanLine = (change: LiveChange, maxPatchBytes: number): string => {
+const scanLine = (change: LiveChange, maxPatchBytes: number, time: Timed = {}): string => {
   const { index, position } = change
   if (change._tag === 'Replaced') return toJson({ index, position, outcome: 'Replaced' })
   const { command, verdict, bytes } = change
   const outcome = verdict.threw !== undefined ? 'Threw' : verdict.declined !== undefined ? 'Declined' : 'Reduced'
   const patches = bytes <= maxPatchBytes ? change.patches() : undefined
   const more = { ...(verdict.threw && { problem: verdict.threw.text }), ...(patches && { patches }) }
-  return [...scanNotation.piecesOf({ index, position, outcome, type: typeOf(command), payload: command, ...more })].join('')
+  return [...scanNotation.piecesOf({ index, position, outcome, type: typeOf(command), payload: command, ...more, ...time })].join('')
 }
 
 /** A longer text is data, and not the name of a kind of command. */

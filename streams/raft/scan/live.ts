@@ -15,6 +15,8 @@ import { messageOf } from '../../../src/thrown.js'
 export interface LiveScan {
   /** The last entry that the server has applied. */
   readonly index: () => number
+  /** The time of an entry that is applied now, or null if it is not known. */
+  readonly appliedAt: () => number | null
   readonly change$: Observable<LiveChange>
   /** The commands whose reducer has thrown. It decodes no others. */
   readonly thrown$: Observable<LiveChange>
@@ -40,6 +42,7 @@ export type LiveChange = { readonly index: number; readonly position: string } &
  */
 export const liveOf = (scan: RunningScan): LiveScan => ({
   index: () => scan.index,
+  appliedAt: () => scan.appliedAt,
   change$: scan.applied$.pipe(
     map((applied) => ('entry' in applied ? changeOf(scan.code, applied) : replacement(applied.index, null))),
     filter((change) => change !== null),

@@ -100,6 +100,11 @@ export class RunningScan<S = unknown> {
       return data$.pipe(map((data) => ({ index, data })))
     })
 
+  /** The present time. Null during the replay after a start, whose entries are older. */
+  get appliedAt(): number | null {
+    return this.awaited.has('Replay') ? null : this.now()
+  }
+
   /** The server has applied all that it knew to be committed at its start. */
   endReplay(): void {
     this.awaited.delete('Replay')

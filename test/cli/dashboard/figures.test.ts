@@ -262,6 +262,23 @@ describe('the feed', () => {
     expect(feed.read('', 0).items).toMatchObject([{ problem: '••• has the bad key •••' }])
   })
 
+  it('gets the last errors again after it was cleared, each once and with its earliest time', () => {
+    const feed = new Feed(false)
+    const lastErrors = [null, 9, 7].map((at) => JSON.stringify({ ...failed, at }))
+    for (const line of [{ after: 0 }, failed]) feed.take(line, 0)
+    feed.clear()
+    feed.recall(lastErrors)
+    feed.take({ after: 1, lastErrors }, 100)
+    expect([feed.read('', 0).items, feed.lastThrows]).toMatchObject([[{ index: 1, at: 7 }], [{ type: 'a/b', at: 7 }]])
+  })
+
+  it('keeps the last errors of 64 reducers when it drops old commands', () => {
+    const feed = new Feed(false)
+    for (let index = 1; index <= 70; index++) feed.take({ ...failed, index, type: `a/${index}` }, 0)
+    for (let index = 71; index < 99; index++) feed.take({ index, type: 'c/d', outcome: 'Reduced', user: 'x'.repeat(1 << 20) }, 0)
+    expect(feed.read('threw', 0).items).toMatchObject(Array.from({ length: 64 }, (_, i) => ({ index: 70 - i })))
+  })
+
   it('says that a replica which is behind may repeat commands', () => {
     const feed = new Feed(false)
     for (const line of [{ after: 0 }, failed, { after: 0 }]) feed.take(line, 0)

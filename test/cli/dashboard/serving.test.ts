@@ -44,6 +44,9 @@ const open = async (flags: string, env = {}) => {
 const { data } = site.optionsOf('dev')
 const store = await site.open('dev', { peers: 'local', data })
 
+/** Matches a time in this range. */
+const between = (fromMs: number, untilMs: number) => ({ asymmetricMatch: (at: number) => fromMs <= at && at <= untilMs })
+
 describe('rxraft dashboard', () => {
   it('has its page in the package, which leaves other pages out', () => {
     expect(JSON.parse(readFileSync('package.json', 'utf8'))).toHaveProperty('files', expect.arrayContaining(['dist/web/store']))
@@ -87,9 +90,11 @@ describe('rxraft dashboard', () => {
   })
 
   it('shows the last error of a reducer from before its start, once', async () => {
+    const fromMs = Date.now()
     for (const user of ['ann', 'ben']) await expect(store.dispatch(box.noted('bug'), { user }).result()).rejects.toThrow('a bug')
+    const at = between(fromMs, Date.now())
     const { poll } = await open(`--data ${data}`)
-    expect(await poll('commands?filter=threw', /a bug/)).toMatchObject({ items: [{ type: 'box/noted', user: 'ben', at: null }] })
+    expect(await poll('commands?filter=threw', /a bug/)).toMatchObject({ items: [{ type: 'box/noted', user: 'ben', at }] })
   })
 
   it('shortens large values and changes, and takes no key of a user for a mark', async () => {
@@ -158,9 +163,11 @@ describe('a replica of openRaft', () => {
       stateMachine: scanMachine((_: number, text: string) => JSON.parse(text) as number, 0),
     })
     site.opened.push(server)
+    const fromMs = Date.now()
     await expect(server.propose('{').result()).rejects.toThrow('JSON')
+    const at = between(fromMs, Date.now())
     const { poll } = await open(`--data ${options.data}`)
-    expect(await poll('commands', /JSON/)).toMatchObject({ items: [{ outcome: 'threw', at: null }] })
+    expect(await poll('commands', /JSON/)).toMatchObject({ items: [{ outcome: 'threw', at }] })
   })
 
   it('goes on, and is followed, after a throw at a command that cannot be shown', async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { start } from '../../../e2e/processes.js'
 import { leaderOn, verdictOn } from '../dashboard.js'
-import { isUsable, laptop, phone } from '../looks.js'
+import { isInView, isUsable, laptop, phone } from '../looks.js'
 import type { Check, Site } from '../site.js'
 import { linkOf, openShop, secret } from './shop.js'
 
@@ -35,6 +35,66 @@ const search = async (page: Page, by: string, text: string): Promise<void> => {
   await page.getByLabel('Search by').selectOption(by)
   await page.getByLabel('Search for').fill(text)
   await page.keyboard.press('Enter')
+}
+
+/** The dashboard follows the commands for 90 seconds after its last tab has closed. */
+const beyondLingerMs = 100_000
+
+/** The page has the last error of the refunds, and a time between these two. */
+const showsLastError = async (page: Page, fromMs: number, untilMs: number): Promise<void> => {
+  const error = page.locator('.lastError').filter({ hasText: /reading 'payment'/ })
+  await error.waitFor()
+  const at = Date.parse((await error.locator('time').getAttribute('datetime')) ?? '')
+  assert.ok(fromMs <= at && at <= untilMs, `${at} is not between ${fromMs} and ${untilMs}`)
+  await verdictOn(page, /orders\/refunded last threw on .*\d\d:\d\d:\d\d/)
+  await looksWell(page, 'last-error')
+}
+
+/** These checks stop replicas, and start them again. They come first, while no reducer has thrshop. */
+const outages: Readonly<Record<string, Check['check']>> = {
+  'the last error keeps its time while the page is closed, and through a restart of the leader': async (page, url) => {
+    await page.goto(url)
+    await verdictOn(page, /^Healthy/)
+    const fromMs = Date.now()
+    await shop.perform(['refundOnce', 'missing'])
+    const untilMs = Date.now() + 2_000
+    await sees(page, /reading 'payment'/)
+    await page.goto('about:blank')
+    await page.waitForTimeout(beyondLingerMs)
+    await page.goto(url)
+    await showsLastError(page, fromMs, untilMs)
+    const leader = await leaderOn(page).innerText()
+    await shop.restart(leader)
+    await verdictOn(page, /^Healthy.*1 replica may fail/)
+    await showsLastError(page, fromMs, untilMs)
+    const later = start(['dashboard', '--port', '0'], { cwd: shop.cwd, env: shop.env })
+    try {
+      await page.goto(await linkOf(later))
+      await showsLastError(page, fromMs, untilMs)
+    } finally {
+      await later.kill('SIGKILL')
+    }
+  },
+
+  'without a leader the commands say so, and no view keeps its warning after the recovery': async (page, url) => {
+    await Promise.all(['n2', 'n3'].map(async (id) => shop.replicas.get(id)?.kill('SIGKILL')))
+    await page.goto(url)
+    await verdictOn(page, /^Unavailable/)
+    await link(page, 'commands').click()
+    // A replica without a leader ends the commands after five failed reads.
+    await page.waitForTimeout(15_000)
+    assert.match(await page.getByRole('alert').innerText(), /no leader/)
+    await page.setViewportSize(phone)
+    await isInView(page.getByRole('alert'))
+    await looksWell(page, 'no-leader')
+    const tab = await page.context().newPage()
+    await tab.goto(url)
+    await link(tab, 'data').click()
+    await sees(tab, 'This data may be old')
+    await Promise.all(['n2', 'n3'].map(shop.restart))
+    for (const one of [page, tab]) await one.getByRole('alert').waitFor({ state: 'detached' })
+    await verdictOn(page, /1 replica may fail/)
+  },
 }
 
 /** What a reader on call does. The checks share one shop, and the last one kills it. */
@@ -240,7 +300,7 @@ export const store: Site = {
     shop = await openShop()
     return shop
   },
-  checks: Object.entries(checks).map(([name, check]) => ({
+  checks: Object.entries({ ...outages, ...checks }).map(([name, check]) => ({
     name: `store: ${name}`,
     check: (page, url) => {
       page.context().setDefaultTimeout(90_000)

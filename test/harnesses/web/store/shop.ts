@@ -32,7 +32,12 @@ export const openShop = async () => {
   // A busy machine must cause no election.
   const options = { cluster: 'shop', peers, secret, archive: 'archive', recorderBytes: 0, electionTimeoutMs: { min: 3_000, max: 4_000 } }
   const program = resolve('test/harnesses/web/store/replica.mjs')
-  const replicas = new Map(ids.map((id) => [id, start([JSON.stringify({ ...options, id, data: id })], { cwd, program })]))
+  const startReplica = (id: string): Running => start([JSON.stringify({ ...options, id, data: id })], { cwd, program })
+  const replicas = new Map(ids.map((id) => [id, startReplica(id)]))
+  const restart = async (id: string): Promise<void> => {
+    await replicas.get(id)?.kill('SIGKILL')
+    replicas.set(id, startReplica(id))
+  }
   let tasks = 0
   const perform = async (task: ReadonlyArray<unknown>, id = 'n1'): Promise<void> => {
     const replica = replicas.get(id)!
@@ -53,5 +58,5 @@ export const openShop = async () => {
   }
   const url = await linkOf(dashboard)
   await untilHealthy(url)
-  return { url, cwd, env, replicas, dashboard, perform, operate, close }
+  return { url, cwd, env, replicas, dashboard, perform, operate, restart, close }
 }
