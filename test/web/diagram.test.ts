@@ -70,3 +70,9 @@ it('reads a file of scenarios with its titles', () => {
   const text = readFileSync('marbles/crashes.marbles', 'utf8')
   expect(playDiagram(text)).toMatchObject(scenariosIn(text).map(({ title }) => ({ title, mistakes: [] })))
 })
+
+// The editor gets its text again after a reload, so an exception would break its tab for good.
+it.each(['', '`', 'marbles(', 'cluster  0\ntime  5ms', 'cluster  1\ntime  1ms', 'cluster  3\nn1 role  f', '# Title\n    cluster  3'])(
+  'answers the text %j without an exception',
+  (text) => expect(playDiagram(text)).toMatchObject([{ mistakes: expect.any(Array) }]),
+)
