@@ -35,7 +35,7 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
     finalize(() => feed.clear()),
   )
 
-const hasCommands = ({ status }: Asked): boolean => status !== null && (status.store !== null || status.isScan === true)
+const hasCommands = ({ status }: Asked): boolean => status !== null && (status.store !== null || status.isScan)
 
 const whyNoCommands = ({ members }: Survey): string => {
   if (members.every(({ status }) => status === null)) return 'No replica answers.'

@@ -1,5 +1,5 @@
 import { addressText } from '../../src/raft/state/address.js'
-import type { Activity, Figures, LastThrow, Overview } from '../../streams/open/admin/dashboard.js'
+import type { Figures, LastThrow, Overview } from '../../streams/open/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
 import { ownConditions } from '../replicas/conditionNotes.js'
 import { newestFirst, unlocatedAmong } from '../replicas/status.js'
@@ -36,7 +36,6 @@ export const overviewOf = (
   const lastThrows = throws.filter(({ at }) => at === null || latest.at - at < throwsMs)
   return {
     ...figures,
-    activities: [...figures.activities, ...uncounted(lastThrows, figures)],
     lastThrows,
     cluster: members.flatMap(({ clusterName }) => clusterName ?? [])[0] ?? null,
     at: answered?.at ?? null,
@@ -45,15 +44,6 @@ export const overviewOf = (
     notes: notesOn(members),
     hasArchive,
   }
-}
-
-/** A row for each reducer of a store that has thrown, although no counter has it since a restart. */
-const uncounted = (throws: ReadonlyArray<LastThrow>, { store, activities, intervals }: Figures): ReadonlyArray<Activity> => {
-  const none = intervals.map(() => 0)
-  const idle = { runs: none, failures: none, declines: none, declined: 0, runsSinceStart: 0, failuresSinceStart: 0, durations: null }
-  return throws
-    .filter(({ type }) => store !== null && !activities.some(({ kind, name }) => kind === 'reducer' && name === type))
-    .map(({ type }) => ({ kind: 'reducer', name: type, ...idle }))
 }
 
 const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures => {

@@ -48,7 +48,7 @@ it.each([
   ['snapshot every  x', 'not a number'],
   ['beats  --a', 'no row beats'],
   ['operator  groupCommit', 'cannot run'],
-])('it blames the added row %s', (row, sentence) => {
+])('the editor blames the added row %s', (row, sentence) => {
   expect(playDiagram(`${firstDiagram}\n${row}`)).toMatchObject([{ mistakes: [{ line: 12, why: expect.stringContaining(sentence) }] }])
 })
 

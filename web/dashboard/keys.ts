@@ -59,8 +59,8 @@ interface Following {
 }
 
 /**
- * Reads a page of keys again after each change and each failure, until `signal` is aborted. It pauses a second after each
- * read, so a busy or slow cluster gets no pile of them.
+ * Reads a page of keys again after each change and each failure, until `signal` is aborted. It pauses a second after
+ * each read, so a busy or slow cluster gets no pile of them.
  */
 export const followKeys = async (
   cursor: Cursor,

@@ -33,8 +33,8 @@ export interface Shown extends Pick<Scenario, 'title' | 'description'> {
 const untitled = 'Your marbles'
 
 /**
- * Takes a file of scenarios, bare rows, or tests with their calls of `marbles`. It reads them as `marbles` does, and each
- * row keeps the number of its line.
+ * Takes a file of scenarios, bare rows, or tests with their calls of `marbles`. It reads them as `marbles` does, and
+ * each row keeps the number of its line.
  */
 export const playDiagram = (typed: string): ReadonlyArray<Shown> =>
   diagramsIn(plainText(typed)).flatMap((diagram) =>
