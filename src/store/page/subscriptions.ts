@@ -23,7 +23,8 @@ import {
  *  2. a result is live only if the present connection has sent it, as a part of the page's state;
  *  3. no result outlives its user, its history or its version;
  *  4. the page stays within the limits of its server;
- *  5. while commands are pending, no result leaves the page's tables, because their reducers may need its rows.
+ *  5. while commands are pending, no result leaves the page's tables, because their reducers may need its rows;
+ *  6. nor does one leave while a shown query waits for its result, because the screen may show those rows meanwhile.
  *
  *   Offline → Asking → Following      and from each of them to Offline
  */
@@ -31,7 +32,7 @@ import {
 export interface SubscriptionsState<Page extends ReceivedState = ReceivedState> {
   /**
    * By query key, oldest first. `Shown`: it has a subscriber. `Lingering`: the last one has left a moment ago. `Left`:
-   * only pending commands hold it.
+   * only pending commands or a waiting query hold it.
    */
   readonly subscriptions: ReadonlyMap<string, 'Shown' | 'Lingering' | 'Left'>
   readonly hasPending: boolean
@@ -163,14 +164,25 @@ const isOtherVersion = ({ page, builtFor }: SubscriptionsState): boolean =>
 
 /**
  * The results that are shown, and whose rows join the page's tables. While a server is followed, those are live.
- * The newest comes last, so its rows count.
+ * The newest comes last, so its rows count. The cached results stand in for a query that has none yet.
  */
-export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedResult> =>
-  state.byAge.flatMap((key) => {
-    const result = state.subscriptions.has(key) ? lastResult(state, key) : undefined
+export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedResult> => {
+  const takesCached = state.connection._tag !== 'Following' && hasWaitingQuery(state)
+  return state.byAge.flatMap((key) => {
+    const result = takesCached || state.subscriptions.has(key) ? lastResult(state, key) : undefined
     const isJoined = state.connection._tag !== 'Following' || result === liveResult(state, key)
     return result !== undefined && hasValue(result) && isJoined ? [result] : []
   })
+}
+
+/** True if a shown query has no result whose rows could join the tables, and only a server can change that. */
+const hasWaitingQuery = (state: SubscriptionsState): boolean => {
+  const admitted = keysWithinLimits(state)
+  const resultOf = state.connection._tag === 'Following' ? liveResult : lastResult
+  return [...state.subscriptions].some(
+    ([key, interest]) => interest === 'Shown' && (localRefusal(state, key, admitted) ?? resultOf(state, key)) === undefined,
+  )
+}
 
 /** Updates the cached results, and emits an `Ask` for each query whose subscription at the server must change. */
 const reconcile = <Page extends ReceivedState>(given: SubscriptionsState<Page>): Transition<SubscriptionsState<Page>, Ask> => {
@@ -200,15 +212,12 @@ const reconcile = <Page extends ReceivedState>(given: SubscriptionsState<Page>):
 }
 
 /** Offline, the pending commands may be those of a closed page, so they hold all results that it has stored. */
-const neededSubscriptions = ({
-  subscriptions,
-  results,
-  connection,
-  hasPending,
-}: SubscriptionsState): SubscriptionsState['subscriptions'] => {
-  const stored = [...results.keys()].filter((key) => connection._tag !== 'Following' && !subscriptions.has(key))
+const neededSubscriptions = (state: SubscriptionsState): SubscriptionsState['subscriptions'] => {
+  const { subscriptions, results, connection, hasPending } = state
+  const isHolding = hasPending || hasWaitingQuery(state)
+  const stored = [...results.keys()].filter((key) => hasPending && connection._tag !== 'Following' && !subscriptions.has(key))
   const all = [...stored.map((key) => [key, 'Left'] as const), ...subscriptions]
-  return new Map(all.filter(([key, interest]) => interest !== 'Left' || (hasPending && results.has(key))))
+  return new Map(all.filter(([key, interest]) => interest !== 'Left' || (isHolding && results.has(key))))
 }
 
 /** The subscriptions that fit the server's limits. A lingering one makes room for one that is shown. */
