@@ -130,7 +130,7 @@ describe("a page's end of a connection", () => {
           inherits: false,
           countPending: () => 0,
           onOtherUser: () => undefined,
-          persistBatch: () => timer(0),
+          persistBatch: () => timer(0).pipe(map(() => null)),
         },
       })
       expectObservable(connection.run$, `^ ${rows.hears.length}ms !`).toBe('')

@@ -21,7 +21,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import { ReadError } from '../../raft/sinks/reading.js'
 import type { Dispatched } from '../dispatch/dispatch.js'
-import type { Batch } from '../../../src/store/dispatch/outbox.js'
+import type { Batch, Response } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
 import { type LinearizableReads, linearizableReads } from '../read/linearizableReads.js'
@@ -125,11 +125,18 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     origin.unreceived.stop()
     await closing
   }
-  const persistBatch = (batch: Batch<PendingCommand>): Observable<unknown> => journal?.store(batch) ?? of(null)
+  const persistBatch = (batch: Batch<PendingCommand>): Observable<Response['result'] | null> => journal?.store(batch) ?? of(null)
   const countPending = (): number => outbox.size
   const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
   const { connection$, execute } = connection
-  const journal: PageJournal | undefined = offline?.visit({ ...page, maxPending, results: queries, outbox: () => outbox, close })
+  const journal: PageJournal | undefined = offline?.visit({
+    ...page,
+    connection$,
+    maxPending,
+    results: queries,
+    outbox: () => outbox,
+    close,
+  })
   const maxCommandBytes = (): number => connection.maxCommandBytes
   const outbox: Outbox<PageState> = new Outbox({
     execute,

@@ -20,7 +20,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import type { Batch } from '../../../src/store/dispatch/outbox.js'
+import type { Batch, Response } from '../../../src/store/dispatch/outbox.js'
 import {
   type ArmTimer,
   type ClientEffect,
@@ -65,8 +65,11 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
    */
   readonly onOtherUser: (user: string | null, message?: string) => void
   readonly countPending: () => number
-  /** Writes the serials of a batch to offline storage, if there is any. Emits when the batch may be sent. */
-  readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<unknown>
+  /**
+   * Writes the serials of a batch to offline storage, if there is any. Emits null when the batch may be sent, or the
+   * answer to a batch that must not be.
+   */
+  readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<Response['result'] | null>
   readonly builtFor?: number | undefined
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
@@ -126,9 +129,12 @@ export class ServerConnection {
       const persisted$ = batch === undefined ? of(null) : defer(() => this.options.persistBatch(batch))
       const sending$ = this.connection$.pipe(
         switchMap(({ _tag }) => (_tag === 'Following' ? persisted$ : EMPTY)),
-        tap(() => onAttempt?.(true)),
-        tap(() => this.#step({ _tag: 'Sendable', entry })),
-        ignoreElements(),
+        mergeMap((result) => {
+          if (result !== null) return of({ result, isUnsure: false })
+          onAttempt?.(true)
+          this.#step({ _tag: 'Sendable', entry })
+          return EMPTY
+        }),
       )
       return merge(this.#answer$, sending$).pipe(
         take(1),

@@ -1,4 +1,4 @@
-import type { BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
+import type { Batch, BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import { toJson } from '../../../../src/values/json.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
@@ -17,6 +17,8 @@ export class CommandRecords {
   /** The batch in each record that the database has, or may have. */
   private readonly stored = new Map<PendingCommand, BatchId | null>()
   private readonly keys = new WeakMap<PendingCommand, string>()
+  private readonly times = new WeakMap<PendingCommand, number>()
+  private latest = 0
   private count = 0
 
   constructor(private readonly tab: string) {}
@@ -29,6 +31,30 @@ export class CommandRecords {
   /** True if a later page would send the command under another serial. Then this page must not send it. */
   isStale(command: PendingCommand): boolean {
     return this.has(command) && this.stored.get(command) !== this.wanted.get(command)
+  }
+
+  /** Notes the time of a dispatch. It is never earlier than that of a known command, even if the clock was set back. */
+  stamp(command: PendingCommand, now: number): void {
+    this.latest = Math.max(this.latest, now)
+    this.times.set(command, this.latest)
+  }
+
+  timeOf(command: PendingCommand): number {
+    return this.times.get(command) ?? 0
+  }
+
+  /** The pending commands, oldest first. Two commands never change their order. */
+  inOrder(): ReadonlyArray<PendingCommand> {
+    return [...this.wanted.keys()].sort((a, b) => this.timeOf(a) - this.timeOf(b))
+  }
+
+  get isEmpty(): boolean {
+    return this.wanted.size === 0
+  }
+
+  /** False if no page can have sent this batch. */
+  hasSerials({ id, commands }: Batch<PendingCommand>): boolean {
+    return this.wanted.get(commands[0]!) === id
   }
 
   set(commands: ReadonlyArray<PendingCommand>, batch: BatchId | null): void {
@@ -63,7 +89,16 @@ export class CommandRecords {
   }
 
   /** Moves the commands of a closed tab to this one, in one transaction. If that fails, a later page finds them. */
-  async takeFrom(records: Records, tab: string, { batches, waiting }: RestoredCommands<PendingCommand>): Promise<void> {
+  async takeFrom(
+    records: Records,
+    tab: string,
+    { batches, waiting }: RestoredCommands<PendingCommand>,
+    times: ReadonlyMap<PendingCommand, number>,
+  ): Promise<void> {
+    for (const [command, time] of times) {
+      this.times.set(command, time)
+      this.latest = Math.max(this.latest, time)
+    }
     for (const { id, commands } of batches) this.set(commands, id)
     this.set(waiting, null)
     const all = [...batches.flatMap(({ commands }) => commands), ...waiting]
@@ -81,7 +116,9 @@ export class CommandRecords {
   private async put(records: Records, commands: ReadonlyArray<PendingCommand>, others: ReadonlyArray<RecordWrite>): Promise<void> {
     for (const command of commands) if (!this.keys.has(command)) this.keys.set(command, commandKey(this.tab, this.count++))
     const written = commands.map((command) => [command, this.wanted.get(command) ?? null] as const)
-    const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: toJson(command.sent), batch }))
+    const puts = written.map(([command, batch]) =>
+      put(this.keys.get(command)!, { text: toJson(command.sent), batch, at: this.timeOf(command), tab: this.tab }),
+    )
     try {
       await write(records, [...others, ...puts, ...(puts.length > 0 ? [put(tabKey(this.tab), this.tab)] : [])])
     } catch (error) {

@@ -75,6 +75,9 @@ export const StoredCommand = shape.type({
   batch: shape.nullable(
     shape.type({ session: shape.number, proof: shape.nullable(shape.string), first: shape.number, after: shape.optional(shape.number) }),
   ),
+  /** The time of its dispatch, and the tab that sends it. Older releases write neither. */
+  at: shape.optional(shape.number),
+  tab: shape.optional(shape.string),
 })
 export type StoredCommand = shape.TypeOf<typeof StoredCommand>
 

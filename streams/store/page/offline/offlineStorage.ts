@@ -1,4 +1,4 @@
-import { firstValueFrom, Subject, switchMap } from 'rxjs'
+import { firstValueFrom, type SchedulerLike, Subject, switchMap } from 'rxjs'
 import { type Check, fn, orNull, text, whole } from '../../../../src/options/checks.js'
 import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
@@ -40,9 +40,16 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
   const journals = new Set<TabJournal>()
   const erased$ = new Subject<void>()
+  const schedulerOf = (): SchedulerLike => [...journals][0]?.page.scheduler ?? defaultClock
+  const countStored = async (scheduler: SchedulerLike): Promise<number> =>
+    (await firstValueFrom(database(name, scheduler).pipe(switchMap((records) => records.within(allCommands))))).length
   return {
     user,
     erased$,
+    countPending: async () => {
+      const notStored = await Promise.all([...journals].map((journal) => journal.flush()))
+      return notStored.reduce((sum, count) => sum + count, await countStored(schedulerOf()))
+    },
     visit: (page) => {
       const journal = new TabJournal(page, { name, version, onTrouble, erased$ })
       journals.add(journal)
@@ -50,14 +57,13 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
       return journal
     },
     erase: async () => {
-      const scheduler = [...journals][0]?.page.scheduler ?? defaultClock
+      const scheduler = schedulerOf()
       await Promise.all([...journals].map((journal) => journal.logOut()))
       announceLogout(name)
-      const commands$ = database(name, scheduler).pipe(switchMap((records) => records.within(allCommands)))
-      const commands = await firstValueFrom(commands$).catch(() => null)
+      const count = await countStored(scheduler).catch(() => 0)
       await deleteDatabase(name, scheduler)
       erased$.next()
-      return commands?.length ?? 0
+      return count
     },
   }
 }

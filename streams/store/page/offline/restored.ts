@@ -16,6 +16,8 @@ interface Found extends RestoredCommands<PendingCommand> {
   /** The commands that were never sent and do not fit this code, each with the reason. */
   readonly refused: ReadonlyArray<readonly [StoreCommand, string]>
   readonly isDamaged: boolean
+  /** The time of each dispatch. A command of an older release has 0, so it goes before the others. */
+  readonly times: ReadonlyMap<PendingCommand, number>
 }
 
 /** The commands in the records of a tab. One that was sent goes again even if this code does not know it. */
@@ -23,6 +25,7 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
   const batches = new Map<string, Batch<PendingCommand> & { readonly commands: PendingCommand[] }>()
   const waiting: PendingCommand[] = []
   const refused: [StoreCommand, string][] = []
+  const times = new Map<PendingCommand, number>()
   let isDamaged = false
   for (const record of records) {
     const stored = valueIn(StoredCommand, record)
@@ -43,6 +46,7 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
       since,
       dispatched: new Dispatched(),
     }
+    times.set(pending, stored.at ?? 0)
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })
@@ -50,7 +54,7 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
     } else if (logged._tag === 'Left') refused.push([given, logged.left])
     else waiting.push(pending)
   }
-  return { batches: [...batches.values()], waiting, refused, isDamaged }
+  return { batches: [...batches.values()], waiting, refused, isDamaged, times }
 }
 
 /** False if the state surely lacks a batch of another page. Only then may its commands be shown on top of it. */

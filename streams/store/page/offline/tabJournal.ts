@@ -20,10 +20,18 @@ import {
 } from 'rxjs'
 import * as shape from '../../../../src/store/format/shape.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
-import { type Batch, type BatchId, indeterminate, type Outcomes, type RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
+import {
+  type Batch,
+  type BatchId,
+  indeterminate,
+  type Outcomes,
+  type Response,
+  type RestoredCommands,
+} from '../../../../src/store/dispatch/outbox.js'
 import type { StorageTask } from '../../../../src/store/page/storage.js'
 import { locked, released } from '../../../base/browser/locks.js'
 import { repeatAfter } from '../../../base/rx/repeating.js'
+import { wallNowOf } from '../../../base/time/clock.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import { DispatchError, type DispatchEnding } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
@@ -36,6 +44,7 @@ import { mayHaveBatch, restoreCommands } from './restored.js'
 import { ResultRecords } from './resultRecords.js'
 import { StateRecords } from './stateRecords.js'
 import { StorageTasks } from './storageTasks.js'
+import { Turns } from './turns.js'
 import type { OfflinePage, PageJournal, RestoredCommand } from './types.js'
 
 export interface TabJournalOptions {
@@ -72,6 +81,7 @@ export class TabJournal implements PageJournal {
   private readonly state: StateRecords
   private readonly results: ResultRecords | undefined
   private readonly tasks: StorageTasks
+  private readonly turns: Turns
   /** The pending commands that were dispatched in this page. */
   private readonly own = new Set<PendingCommand>()
   /** Stored commands that wait for the database outside of the outbox, so that later ones can go. */
@@ -84,7 +94,7 @@ export class TabJournal implements PageJournal {
     readonly page: OfflinePage,
     private readonly options: TabJournalOptions,
   ) {
-    const { page$, maxPending, scheduler, results } = page
+    const { page$, connection$, maxPending, scheduler, results } = page
     this.state = new StateRecords({ ...page, name: options.name, tab: this.tab, shape: options.version })
     this.results = results && new ResultRecords(results, options.version)
     this.restored$ = new ReplaySubject(2 * maxPending)
@@ -92,6 +102,8 @@ export class TabJournal implements PageJournal {
     logouts(options.name)
       .pipe(takeUntil(this.closed$))
       .subscribe(() => this.onErased())
+    this.turns = new Turns(this.tab, scheduler)
+    this.lifetime.add(connection$.subscribe(({ _tag }) => (this.turns.hasBacklog ||= _tag === 'Waiting')))
     this.tasks = new StorageTasks((task) => from(this.run(task)), scheduler)
     this.lifetime.add(page$.pipe(auditTime(pauseMs, scheduler)).subscribe(() => this.tasks.flush()))
     // A result that is refused goes at once.
@@ -105,7 +117,9 @@ export class TabJournal implements PageJournal {
 
   keep(command: PendingCommand): void {
     if (this.closing !== undefined) return
+    if (this.commands.isEmpty && this.page.connection$.value._tag === 'Following') this.turns.hasBacklog = false
     this.own.add(command)
+    this.commands.stamp(command, wallNowOf(this.page.scheduler)())
     this.unbatch([command])
   }
 
@@ -115,7 +129,28 @@ export class TabJournal implements PageJournal {
     this.tasks.flush()
   }
 
-  store({ id, commands }: Batch<PendingCommand>): Observable<unknown> {
+  store(batch: Batch<PendingCommand>): Observable<Response['result'] | null> {
+    const times = {
+      oldest: this.commands.timeOf(this.commands.inOrder()[0]!),
+      batch: this.commands.hasSerials(batch) ? null : batch.commands.map((command) => this.commands.timeOf(command)),
+    }
+    return this.turns
+      .wait(this.isStoring ? this.connection?.value : undefined, times)
+      .pipe(concatMap((answer) => (answer === null ? this.storeSerials(batch) : of(answer))))
+  }
+
+  /** Resolves when the commands of this tab are stored, with the number of those that could not be. */
+  flush(): Promise<number> {
+    return new Promise((resolve) =>
+      this.tasks.flush(() => resolve(this.commands.inOrder().filter((one) => !this.commands.has(one)).length)),
+    )
+  }
+
+  private get isStoring(): boolean {
+    return ['Idle', 'Busy'].includes(this.tasks.state._tag)
+  }
+
+  private storeSerials({ id, commands }: Batch<PendingCommand>): Observable<null> {
     this.commands.set(commands, id)
     return new Observable((subscriber) => this.tasks.flush(() => subscriber.next(null))).pipe(
       take(1),
@@ -125,6 +160,7 @@ export class TabJournal implements PageJournal {
       take(1),
       tap((stale) => stale.length > 0 && this.putAside(stale)),
       filter((stale) => stale.length === 0),
+      map(() => null),
     )
   }
 
@@ -150,7 +186,7 @@ export class TabJournal implements PageJournal {
 
   /** A later page sends the stored commands, so they may still be applied. */
   close(): Promise<void> {
-    const isStoring = ['Idle', 'Busy'].includes(this.tasks.state._tag)
+    const { isStoring } = this
     for (const command of this.own) if (isStoring || this.commands.has(command)) command.dispatched.end(indeterminate)
     this.restored$.complete()
     return (this.closing ??= new Promise<void>((resolve) => this.tasks.flush(resolve)).then(async () => {
@@ -245,7 +281,7 @@ export class TabJournal implements PageJournal {
     })
     const waiting = [...this.setAside]
     this.setAside.clear()
-    if (waiting.length > 0) this.page.outbox().restore({ batches: [], waiting }, true)
+    if (waiting.length > 0) this.page.outbox().restore({ batches: [], waiting }, this.commands.inOrder())
   }
 
   private async storeState(records: Records): Promise<void> {
@@ -276,9 +312,9 @@ export class TabJournal implements PageJournal {
   }
 
   /** Takes the commands of closed tabs, while there is room for more. */
-  private async adopt(records: Records, goFirst: boolean): Promise<void> {
+  private async adopt(records: Records, isOpening: boolean): Promise<void> {
     const outbox = this.page.outbox()
-    const maxSize = this.page.maxPending + (goFirst ? outbox.size : 0)
+    const maxSize = this.page.maxPending + (isOpening ? outbox.size : 0)
     try {
       for (const tab of (await firstValueFrom(records.within(tabs))).map((record) => valueIn(shape.string, record))) {
         if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
@@ -287,7 +323,9 @@ export class TabJournal implements PageJournal {
           concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab) : of(null))),
         )
         const taken = await firstValueFrom(taken$)
-        if (taken !== null) outbox.restore(taken, goFirst)
+        if (taken === null) continue
+        this.turns.onAdopted()
+        outbox.restore(taken, this.commands.inOrder())
       }
     } catch (error) {
       this.survive('The commands of closed pages cannot be taken. They stay stored')(error)
@@ -295,11 +333,11 @@ export class TabJournal implements PageJournal {
   }
 
   private async takeFrom(records: Records, tab: string): Promise<RestoredCommands<PendingCommand>> {
-    const { refused, isDamaged, ...restored } = restoreCommands(
+    const { refused, isDamaged, times, ...restored } = restoreCommands(
       await firstValueFrom(records.within(commandsOf(tab))),
       this.page.rootReducer,
     )
-    await this.commands.takeFrom(records, tab, restored)
+    await this.commands.takeFrom(records, tab, restored, times)
     if (isDamaged) this.report('A stored command is lost', 'It is damaged, or a later release has written it.')
     for (const [command, message] of refused) this.announce(command, { _tag: 'Refused', message })
     return restored
