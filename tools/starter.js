@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { chromium } from './browsers.js'
-import { checkTrackerPages } from './trackerPages.js'
+import { checkTrackerPages, checkTrackerScreen, screens } from './trackerPages.js'
 
 /** A limit that only ends a hang. */
 const timeout = 300_000
@@ -73,6 +73,17 @@ const restartCleanly = async (cluster, id, times) => {
   }
 }
 
+/** Stops the process of n1 during a visit. Its port still takes connections, and answers none. */
+const whileHung = async (cluster, visit) => {
+  const pid = Number(/\d+$/.exec(await cluster.says(/^n1 listens .* process \d+$/))[0])
+  process.kill(pid, 'SIGSTOP')
+  try {
+    await visit()
+  } finally {
+    process.kill(pid, 'SIGCONT')
+  }
+}
+
 /** Serves the page with Vite during a visit, in front of the replica at `port`. */
 const withVite = async (project, port, visit) => {
   const program = `
@@ -88,7 +99,13 @@ const withVite = async (project, port, visit) => {
   }
 }
 
-/** `tests` is the number that pass, with one seed and the feature of the README. */
+const inChromium = async (check) => {
+  const browser = chromium()
+  if (browser === undefined && process.env.CI === undefined) console.log('The pages of the tracker are left out: install Chromium.')
+  else await check(browser ?? 'chromium')
+}
+
+/** `tests` is the number that pass, with one seed and the feature of the README. Each visit has its own `npm start`. */
 const starters = {
   tracker: {
     copy: async (project, tarball) => {
@@ -108,10 +125,14 @@ const starters = {
       const fill = (count) => run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', String(count))
       assert.match((await fill(30)).stdout, /30 more issues/)
       await restartCleanly(cluster, 'n2', 5)
-      const browser = chromium()
-      if (browser === undefined && process.env.CI === undefined) console.log('The pages of the tracker are left out: install Chromium.')
-      else await checkTrackerPages(browser ?? 'chromium', { project, port, fill, withVite: (visit) => withVite(project, port, visit) })
+      await inChromium((browser) =>
+        checkTrackerPages(browser, { project, port, fill, withVite: (visit) => withVite(project, port, visit) }),
+      )
     },
+    laterVisits: screens.map(
+      (screen) => (_, port, cluster) =>
+        inChromium((browser) => checkTrackerScreen(browser, { port, whileHung: (visit) => whileHung(cluster, visit) }, screen)),
+    ),
   },
   tickets: {
     copy: (project) => cpSync(new URL('../examples/tickets', import.meta.url), project, { recursive: true }),
@@ -129,7 +150,7 @@ const starters = {
 
 /** No folder above the copy has packages, so it finds only those that it names. `Running` watches a process. */
 export const checkStarter = async (name, tarball, freeBase, Running) => {
-  const { copy, tests, visit } = starters[name]
+  const { copy, tests, visit, laterVisits = [] } = starters[name]
   const project = mkdtempSync(join(tmpdir(), `rxraft-${name}-`))
   const npm = (...args) => run(project, { SEEDS: '1' }, 'npm', ...args)
   try {
@@ -139,7 +160,7 @@ export const checkStarter = async (name, tarball, freeBase, Running) => {
     addFeature(project)
     assert.match((await npm('test')).stdout, new RegExp(` pass ${tests}\\b`))
     const port = (await freeBase()) + 1
-    await whileStarted(project, port, Running, (cluster) => visit(project, port, cluster))
+    for (const one of [visit, ...laterVisits]) await whileStarted(project, port, Running, (cluster) => one(project, port, cluster))
   } finally {
     rmSync(project, { recursive: true, force: true })
   }

@@ -1,7 +1,26 @@
 import { useSelect } from 'rxraft/react'
 import { hasExpired } from './login.ts'
 import { useValue } from './parts.tsx'
-import { logInAgain, notice$, page } from './session.ts'
+import { isStuck$, lastEdit$, logInAgain, notice$, page } from './session.ts'
+
+/** The state of the connection, and the edits that wait for it. */
+export const Status = () => {
+  const isOnline = useSelect(page.connection, ({ _tag }) => _tag === 'Following')
+  const { pending, fit } = useSelect(page.status)
+  const isStuck = useValue(isStuck$)
+  const lastEdit = useValue(lastEdit$)
+  const isLive = isOnline && !isStuck
+  return (
+    <p role="status">
+      <span className={isLive ? 'dot done' : 'dot doing'}>
+        {isLive ? 'Live' : isOnline ? 'No answer' : 'Offline'}
+        {pending > 0 && ` · ${pending} ${isLive ? 'to send' : 'not saved yet'}`}
+        {fit === 'Outdated' && ' · reload for the new version'}
+      </span>
+      {pending > 0 && !isLive && <small>{lastEdit}</small>}
+    </p>
+  )
+}
 
 /** Everything that needs the attention of the user. */
 export const Alerts = () => {

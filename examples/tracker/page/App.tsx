@@ -1,18 +1,27 @@
+import { useEffect } from 'react'
 import { useSelect } from 'rxraft/react'
 import { Name, work } from '../app.ts'
-import { Alerts } from './Alerts.tsx'
+import { Alerts, Status } from './Alerts.tsx'
 import { Board } from './Board.tsx'
 import { Issue } from './Issue.tsx'
 import { user } from './login.ts'
-import { Avatar, Entry, useValue } from './parts.tsx'
+import { Avatar, Entry } from './parts.tsx'
 import { linkTo, usePlace } from './place.ts'
-import { isStuck$, logOut, page, send } from './session.ts'
+import { logOut, page, send } from './session.ts'
 
 export const App = () => {
   const teams = useSelect(page.optimistic, (state) => [...state.work.members.by('user', user).values()].map(({ team }) => team))
   const { phase } = useSelect(page.status)
   const place = usePlace()
-  const { team = teams[0], issue } = place
+  const { team, issue } = place
+  // Only the URL names the team. The first of the teams can change while the user types.
+  useEffect(() => {
+    if (team === undefined && teams[0] !== undefined) location.replace(linkTo({ team: teams[0] }))
+  }, [team, teams])
+  const found = (name: string): void => {
+    void send(work.founded(name))
+    location.hash = linkTo({ team: name })
+  }
   return (
     <>
       <aside>
@@ -23,20 +32,36 @@ export const App = () => {
             {one}
           </a>
         ))}
-        <Entry label="New team" action="Add" schema={Name} onEnter={(name) => send(work.founded(name))} />
+        <Entry label="New team" action="Add" schema={Name} onEnter={found} />
         {team !== undefined && <Members team={team} />}
-        <Footer />
+        <footer className="person">
+          <Avatar name={user} /> {user}
+          <button className="plain" onClick={() => void logOut()}>
+            Log out
+          </button>
+        </footer>
       </aside>
-      <main>
-        <Alerts />
+      <div className="content">
+        <header>
+          <Status />
+          <Alerts />
+        </header>
         {team === undefined ? (
-          <p className="note">{phase === 'Loading' ? 'Waiting for a server…' : 'Add a team, or ask an owner to add you to one.'}</p>
-        ) : issue === undefined ? (
-          <Board place={{ ...place, team }} />
+          <main>
+            <p className="note">{phase === 'Loading' ? 'Waiting for a server…' : 'Add a team, or ask an owner to add you to one.'}</p>
+          </main>
         ) : (
-          <Issue place={{ ...place, team, issue }} />
+          // The list stays behind an open issue, so Back finds all its rows.
+          <main hidden={issue !== undefined}>
+            <Board place={{ ...place, team }} />
+          </main>
         )}
-      </main>
+        {team !== undefined && issue !== undefined && (
+          <main key={issue}>
+            <Issue place={{ ...place, team, issue }} />
+          </main>
+        )}
+      </div>
     </>
   )
 }
@@ -60,27 +85,5 @@ const Members = ({ team }: { team: string }) => {
       ))}
       {mayChange && <Entry label="New member" action="Add" schema={Name} onEnter={(user) => send(work.added({ team, user }))} />}
     </>
-  )
-}
-
-const Footer = () => {
-  const isOnline = useSelect(page.connection, ({ _tag }) => _tag === 'Following')
-  const { pending, fit } = useSelect(page.status)
-  const isStuck = useValue(isStuck$)
-  const isLive = isOnline && !isStuck
-  return (
-    <footer>
-      <p role="status" className={isLive ? 'dot done' : 'dot doing'}>
-        {isLive ? 'Live' : isOnline ? 'No answer' : 'Offline'}
-        {pending > 0 && ` · ${pending} ${isLive ? 'to send' : 'not saved yet'}`}
-        {fit === 'Outdated' && ' · reload for the new version'}
-      </p>
-      <div className="person">
-        <Avatar name={user} /> {user}
-        <button className="plain" onClick={() => void logOut()}>
-          Log out
-        </button>
-      </div>
-    </footer>
   )
 }

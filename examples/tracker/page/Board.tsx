@@ -29,11 +29,11 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
           Assigned to {assignee === null || assignee === user ? 'me' : assignee}
         </a>
       </nav>
-      {board._tag === 'Loading' && <List rows={[...known]} />}
+      {board._tag === 'Loading' && <List rows={[...known]} place={place} />}
       <Result of={board}>
         {({ issues }) => (
           <>
-            <List rows={board.rows} />
+            <List rows={board.rows} place={place} />
             {issues.size === 0 && <p className="note">There are no such issues.</p>}
             <More of={board} />
           </>
@@ -43,11 +43,11 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
   )
 }
 
-const List = ({ rows }: { rows: ReadonlyArray<readonly [string, Issue]> }) => (
+const List = ({ rows, place }: { rows: ReadonlyArray<readonly [string, Issue]>; place: Place }) => (
   <ul className="list">
-    {rows.map(([key, { team, id, title, status, assignee, author, filedAt }]) => (
+    {rows.map(([key, { id, title, status, assignee, author, filedAt }]) => (
       <li key={key}>
-        <a className={`dot ${status}`} href={linkTo({ team, issue: id })}>
+        <a className={`dot ${status}`} href={linkTo({ ...place, issue: id })}>
           {title}
         </a>
         {assignee !== null && <Avatar name={assignee} />}

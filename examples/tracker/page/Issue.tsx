@@ -1,3 +1,4 @@
+import { useState } from 'react'
 import { useInfiniteQuery, useSelect } from 'rxraft/react'
 import { type Issue as Row, keyOf, newId, Status, statusNames, Text, Title, work } from '../app.ts'
 import { Avatar, Byline, Entry, More, Result } from './parts.tsx'
@@ -15,7 +16,7 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
   const comments = result._tag === 'Loading' ? [...known] : result.rows
   return (
     <>
-      <a href={linkTo({ team: on.team })}>← {on.team}</a>
+      <a href={linkTo({ ...place, issue: undefined })}>← {on.team}</a>
       {issue === undefined || result._tag === 'Refused' ? (
         <Result of={result}>{() => <p className="note">This issue does not exist.</p>}</Result>
       ) : (
@@ -45,9 +46,14 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
   )
 }
 
-const Fields = ({ issue: { team, id, status, assignee, author, filedAt } }: { issue: Row }) => {
+const Fields = ({ issue: { team, id, title, status, assignee, author, filedAt } }: { issue: Row }) => {
+  const [isRenaming, setRenaming] = useState(false)
   const members = useSelect(page.optimistic, ({ work }) => [...work.members.by('team', team).values()].map(({ user }) => user))
   const edit = (change: Partial<Pick<Row, 'title' | 'status' | 'assignee'>>): void => void send(work.edited({ team, id, ...change }))
+  const rename = (title: string): void => {
+    edit({ title })
+    setRenaming(false)
+  }
   const remove = (): void => {
     if (!confirm('Delete this issue and its comments?')) return
     void send(work.deleted({ team, id }))
@@ -67,11 +73,14 @@ const Fields = ({ issue: { team, id, status, assignee, author, filedAt } }: { is
           ))}
         </select>
         <Byline name={author} at={filedAt} />
+        <button className="plain" onClick={() => setRenaming(!isRenaming)}>
+          {isRenaming ? 'Cancel' : 'Rename'}
+        </button>
         <button className="plain" onClick={remove}>
           Delete
         </button>
       </div>
-      <Entry label="New title" action="Rename" schema={Title} onEnter={(title) => edit({ title })} />
+      {isRenaming && <Entry label="New title" action="Save" initial={title} schema={Title} onEnter={rename} />}
     </>
   )
 }

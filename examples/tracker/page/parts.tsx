@@ -1,24 +1,40 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 import type { BehaviorSubject } from 'rxjs'
-import type { InfiniteResult, QueryResult } from 'rxraft/store'
+import type { InfiniteResult, QueryRefused, QueryResult } from 'rxraft/store'
 import type { z } from 'zod'
+
+/** Only the message of `allow` is written for users. The others are advice for you, so they go to the console. */
+const Refusal = ({ of: { reason, message } }: { of: QueryRefused }) => {
+  useEffect(() => console.warn(message), [message])
+  if (reason === 'Denied') return message
+  if (reason === 'Invalid') return 'There is nothing at this address.'
+  if (reason === 'TooLarge') return 'This list is too long to show more of it.'
+  return 'This cannot be shown now. Reload the page, or try again later.'
+}
 
 /** A result is loading, refused, or has a value. */
 export const Result = <Value,>({ of, children }: { of: QueryResult<Value>; children: (value: Value) => ReactNode }) => {
   if (of._tag === 'Loading') return <p className="note">Waiting for a server…</p>
-  if (of._tag === 'Refused') return <p className="note">{of.message}</p>
+  if (of._tag === 'Refused')
+    return (
+      <p className="note">
+        <Refusal of={of} />
+      </p>
+    )
   return children(of.value)
 }
 
 interface EntryProps {
   label: string
   action: string
+  /** The text to change. Such a field takes the focus. */
+  initial?: string
   schema: z.ZodType<string>
   onEnter: (text: string) => unknown
 }
 
 /** A form with one field. The schema of a command checks it, and the browser shows what is wrong. */
-export const Entry = ({ label, action, schema, onEnter }: EntryProps) => (
+export const Entry = ({ label, action, initial, schema, onEnter }: EntryProps) => (
   <form
     onSubmit={(event) => {
       event.preventDefault()
@@ -30,6 +46,8 @@ export const Entry = ({ label, action, schema, onEnter }: EntryProps) => (
       name="text"
       aria-label={label}
       placeholder={label}
+      defaultValue={initial}
+      autoFocus={initial !== undefined}
       autoComplete="off"
       required
       onInput={({ currentTarget: field }) => field.setCustomValidity(schema.safeParse(field.value).error?.issues[0]?.message ?? '')}
@@ -49,7 +67,7 @@ export const More = ({ of }: { of: InfiniteResult<unknown, Iterable<unknown>> })
   }, [rows.length, hasMore, isLoadingMore, loadMore])
   return (
     <p ref={end} className="note">
-      {isLoadingMore ? 'Loading more…' : refusal?.message}
+      {isLoadingMore ? 'Loading more…' : refusal && <Refusal of={refusal} />}
     </p>
   )
 }

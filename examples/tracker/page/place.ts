@@ -1,4 +1,4 @@
-import { useSyncExternalStore } from 'react'
+import { useLayoutEffect, useSyncExternalStore } from 'react'
 import { z } from 'zod'
 import { Status } from '../app.ts'
 
@@ -14,10 +14,21 @@ export type Place = z.infer<typeof Place>
 export const linkTo = (place: Partial<Place>): string =>
   `#${new URLSearchParams(Object.entries(place).flatMap(([name, value]) => (value ? [[name, value]] : []))).toString()}`
 
+const placeAt = (hash: string): Place => Place.parse(Object.fromEntries(new URLSearchParams(hash.slice(1))))
+
+/** How far the user has scrolled at each place that they have left. */
+const scrolled = new Map<string, number>()
+history.scrollRestoration = 'manual'
+addEventListener('hashchange', ({ oldURL }) => scrolled.set(linkTo(placeAt(new URL(oldURL).hash)), scrollY))
+
 const onMove = (moved: () => void): (() => void) => {
   addEventListener('hashchange', moved)
   return () => removeEventListener('hashchange', moved)
 }
 
-export const usePlace = (): Place =>
-  Place.parse(Object.fromEntries(new URLSearchParams(useSyncExternalStore(onMove, () => location.hash.slice(1)))))
+export const usePlace = (): Place => {
+  const place = placeAt(useSyncExternalStore(onMove, () => location.hash))
+  const link = linkTo(place)
+  useLayoutEffect(() => void scrollTo(0, scrolled.get(link) ?? 0), [link])
+  return place
+}

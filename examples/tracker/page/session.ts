@@ -1,7 +1,7 @@
 /// <reference types="vite/client" />
 import { BehaviorSubject, concat, filter, map, of, pairwise, startWith, switchMap, timer } from 'rxjs'
-import { connectStore, offlineStorage, remoteQueries, type StoreCommand } from 'rxraft/store'
-import { app, type Command } from '../app.ts'
+import { connectStore, DispatchError, type DispatchFailure, offlineStorage, remoteQueries, type StoreCommand } from 'rxraft/store'
+import { app, type Command, type IssueRef, keyOf, type State, work } from '../app.ts'
 import type { queries } from '../server/access.ts'
 import { forgetLogin, logIn, token, user } from './login.ts'
 
@@ -20,32 +20,56 @@ import.meta.hot?.accept(() => location.reload())
 
 /** What the user must know, until they dismiss it. */
 export const notice$ = new BehaviorSubject<ReadonlyArray<string>>([])
-const notify = (notice: string): void => notice$.next([...notice$.value, notice])
+const notify = (notice: string): void => notice$.next([notice, ...notice$.value])
 
-/** A failed edit vanishes from the screen, so its notice repeats what the user has typed. */
-const nameOf = ({ payload }: StoreCommand): string => {
-  const { text, title, user } = Object(payload) as Record<string, string | undefined>
-  const typed = typeof payload === 'string' ? payload : (text ?? title ?? user)
-  return typed === undefined ? 'An edit' : `“${typed}”`
+/** A failed edit vanishes from the screen, so its name has its issue, and repeats what the user has typed. */
+const nameOf = (command: StoreCommand, ...states: ReadonlyArray<State>): string => {
+  const { payload } = command
+  const { on, team = '', id = '', text, title, user } = Object(payload) as Record<string, string | undefined> & { on?: IssueRef }
+  const key = keyOf(on?.team ?? team, on?.id ?? id)
+  const known = states.map(({ work }) => work.issues.get(key)).find(Boolean)
+  const issue = known === undefined ? 'an issue' : `“${known.title}”`
+  if (work.founded.match(command)) return `The team “${String(payload)}”`
+  if (work.filed.match(command)) return `The issue “${title}”`
+  if (text !== undefined) return `Your comment on ${issue} (“${text}”)`
+  if (title !== undefined) return `The new title of ${issue} (“${title}”)`
+  if (user !== undefined) return `Your change of the member “${user}”`
+  return id === '' ? 'Your change' : `Your change of ${issue}`
 }
+
+/** Only the reason of a reducer is written for users. Other failures have advice for you, so they go to the console. */
+const notifyFailure = (name: string, failure: DispatchFailure): void => {
+  if (failure._tag === 'Declined') return notify(`${name} was not saved. ${typeof failure.reason === 'string' ? failure.reason : ''}`)
+  console.warn(name, failure)
+  // Such an edit may have been applied, so the user decides whether to repeat it.
+  if (failure._tag === 'Indeterminate') notify(`${name} may not have been saved. Check it.`)
+  else notify(`${name} was not saved. Try again later.`)
+}
+
+/** The name of this tab's newest edit, until that has ended. */
+export const lastEdit$ = new BehaviorSubject('')
 
 /** The page shows the effect at once. If the server then declines the command, the effect goes, and the reason shows. */
 export const send = async (command: Command): Promise<void> => {
+  const name = nameOf(command, page.optimistic.getState())
+  lastEdit$.next(name)
   try {
-    const outcome = await page.dispatch(command).outcome()
-    if (outcome._tag === 'Declined') notify(`${nameOf(command)} was not saved. ${String(outcome.reason)}`)
+    await page.dispatch(command)
   } catch (error) {
-    notify(`${nameOf(command)} has failed. ${error instanceof Error ? error.message : String(error)}`)
+    notifyFailure(name, error instanceof DispatchError ? error.reason : { _tag: 'Refused', message: String(error) })
   }
+  if (lastEdit$.value === name) lastEdit$.next('')
 }
 
+// The edits of a closed tab end here. An issue that was deleted meanwhile is only in the state that this tab has stored.
+let stored = page.optimistic.getState()
+page.optimistic$.pipe(filter(() => page.status.getState().phase === 'Restored')).subscribe((state) => (stored = state))
 page.restored$.subscribe(({ command, event }) => {
-  if (event._tag !== 'Reduced' && event._tag !== 'Indeterminate')
-    notify(`${nameOf(command)} was not saved. ${event._tag === 'Declined' ? String(event.reason) : event._tag}`)
+  if (event._tag !== 'Reduced') notifyFailure(nameOf(command, page.optimistic.getState(), stored), event)
 })
 
-// Such an edit is not sent again by itself, so the user decides.
-page.handedBack$.subscribe((command) => notify(`${nameOf(command)} may not have been saved. Check it.`))
+// The notices above cover these edits too, as `Indeterminate`.
+page.handedBack$.subscribe((command) => console.warn('This command is not sent again.', command))
 
 /**
  * True once edits have waited for some seconds, and none has ended. A dead connection or a cluster without a majority
@@ -70,13 +94,16 @@ export const logInAgain = (): void => {
 
 const showLogin = (): void => {
   forgetLogin()
-  location.reload()
+  location.replace(location.pathname) // The next user does not begin in the team of this one.
 }
 
 export const logOut = async (): Promise<void> => {
-  if (page.status.getState().pending > 0 && !confirm('Some edits are not sent yet, and will be lost.')) return
+  // This counts the edits of all tabs. A database that does not answer may have some too.
+  const pending = await offline.countPending().catch(() => null)
+  if (pending !== 0 && !confirm(`Some edits ${pending === null ? 'may not be' : 'are not'} sent yet, and will be lost.`)) return
   await offline.erase().catch((error: unknown) => {
-    alert(`Your data may still be stored in this browser. ${String(error)}`)
+    console.warn(error)
+    alert('Your data may still be stored in this browser. Clear the data of this site in its settings.')
     showLogin()
   })
 }
