@@ -109,7 +109,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const rootReducer = new RootReducer(slices)
   const page$ = new BehaviorSubject<PageState>(loadingState(rootReducer.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
-  const page = { page$, rootReducer, scheduler, builtFor }
+  const page = { page$, rootReducer, scheduler, builtFor, maxPending }
   const origin = callOrigin(scheduler)
   const isStoring = offline !== undefined
   const queries = remote?.attach({ ...page, stopped$, isStoring })
@@ -129,14 +129,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const countPending = (): number => outbox.size
   const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
   const { connection$, execute } = connection
-  const journal: PageJournal | undefined = offline?.visit({
-    ...page,
-    connection$,
-    maxPending,
-    results: queries,
-    outbox: () => outbox,
-    close,
-  })
+  const journal: PageJournal | undefined = offline?.visit({ ...page, connection$, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
   const outbox: Outbox<PageState> = new Outbox({
     execute,

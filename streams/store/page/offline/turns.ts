@@ -19,7 +19,7 @@ interface Times {
 
 /**
  * Lets the tabs of a user send the commands that have waited for a connection in the order of their dispatch. The tab
- * with the oldest stored command goes first, up to the oldest command of another tab. So no two tabs wait for each other.
+ * with the oldest stored command goes first, up to the oldest command of another tab. No two tabs wait for each other.
  *
  *   dispatch in tab 1   -a---c-d--------------
  *   dispatch in tab 2   ---b------------------
