@@ -2,7 +2,7 @@
 /* global sessionStorage, navigator, document, location, MutationObserver */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { appendFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { chromium } from 'playwright-core'
@@ -231,12 +231,15 @@ const stories = {
         }
       })
       const tab = await withTeam(profile, 'gus', url)
-      appendFileSync(join(project, 'page/session.ts'), "notify('The file was saved.')\n")
+      const path = join(project, 'page/session.ts')
+      const source = readFileSync(path, 'utf8')
+      writeFileSync(path, `${source}notify('The file was saved.')\n`)
       await tab.getByText('The file was saved.').waitFor()
       await shows(tab, 'Live')
       const countOpen = () =>
         globalThis.sockets.filter((socket) => socket.url.endsWith('/store') && socket.readyState <= socket.OPEN).length
       assert.equal(await tab.evaluate(countOpen), 1)
+      writeFileSync(path, source) // The next `npm start` builds the page from it.
     }),
 }
 

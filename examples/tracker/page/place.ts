@@ -29,6 +29,8 @@ const onMove = (moved: () => void): (() => void) => {
 export const usePlace = (): Place => {
   const place = placeAt(useSyncExternalStore(onMove, () => location.hash))
   const link = linkTo(place)
-  useLayoutEffect(() => void scrollTo(0, scrolled.get(link) ?? 0), [link])
+  useLayoutEffect(() => {
+    scrollTo(0, scrolled.get(link) ?? 0)
+  }, [link])
   return place
 }

@@ -61,7 +61,7 @@ export const send = async (command: Command): Promise<void> => {
   if (lastEdit$.value === name) lastEdit$.next('')
 }
 
-// The edits of a closed tab end here. An issue that was deleted meanwhile is only in the state that this tab has stored.
+// The edits of a closed tab end here. An issue that was deleted meanwhile is only in the stored state.
 let stored = page.optimistic.getState()
 page.optimistic$.pipe(filter(() => page.status.getState().phase === 'Restored')).subscribe((state) => (stored = state))
 page.restored$.subscribe(({ command, event }) => {
