@@ -26,7 +26,7 @@ export interface LeadState {
   readonly applied: AppliedState | null
   readonly inflight: ReadonlyArray<InflightEntry>
   readonly waiting: Queue<ReceivedBatch>
-  /** The batches that have overtaken one of their session. The next one of that session frees them. */
+  /** The batches that have overtaken one of their session. The next entry of that session frees them. */
   readonly early: ReadonlyArray<ReceivedBatch>
   /** The size of the waiting batches, by the server that sent them. */
   readonly queuedBytes: ReadonlyMap<string, number>
@@ -98,10 +98,11 @@ export const stepLead = (state: LeadState, event: LeadEvent): Next => {
         ? [requeue({ ...state, phase: idle, applied: null }, phase.requests), [{ _tag: 'Cancel' }]]
         : [{ ...state, applied: null }, []]
     case 'Requested':
-      return startNextRun(freeEarly(enqueueBounded(state, event.request), event.request), [])
+      return startNextRun(enqueueBounded(state, event.request), [])
     case 'Reduced': {
       const proposals = event.entries.map((entry): LeadEffect => ({ _tag: 'Propose', entry }))
-      return startNextRun(requeue({ ...state, phase: idle, inflight: [...inflight, ...event.entries] }, event.rest), proposals)
+      const reduced = requeue({ ...state, phase: idle, inflight: [...inflight, ...event.entries] }, event.rest)
+      return startNextRun(freeEarly(reduced, event.entries), proposals)
     }
     case 'Ended': {
       const at = inflight.indexOf(event.entry)
@@ -155,11 +156,12 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
 const follows = ({ batch }: ReceivedBatch, { batch: other }: ReceivedBatch): boolean =>
   batch.session === other.session && batch.serial === other.serial + other.commands.length
 
-/** Queues the early batches of this batch's session behind it, in their order. */
-const freeEarly = (state: LeadState, { batch: { session } }: ReceivedBatch): LeadState => {
-  const freed = state.early.filter(({ batch }) => batch.session === session).sort((a, b) => a.batch.serial - b.batch.serial)
-  if (freed.length === 0) return state
-  return freed.reduce(enqueueBounded, { ...state, early: state.early.filter((request) => !freed.includes(request)) })
+/** The early batches of the sessions that have got these entries are looked at again, in their order. */
+const freeEarly = (state: LeadState, entries: ReadonlyArray<InflightEntry>): LeadState => {
+  if (state.early.length === 0) return state
+  const isFreed = ({ batch }: ReceivedBatch): boolean => entries.some(({ request }) => request.batch.session === batch.session)
+  const freed = state.early.filter(isFreed).sort((a, b) => a.batch.serial - b.batch.serial)
+  return requeue({ ...state, early: state.early.filter((request) => !isFreed(request)) }, freed)
 }
 
 /** The parts of a large change must follow each other, so nothing is proposed behind them. */

@@ -4,6 +4,8 @@ import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import { oldestPeerVersion } from '../../../src/raft/state/version.js'
 import { emptyOutbox, type OutboxEvent, type OutboxState, type QueuedCommand, stepOutbox } from '../../../src/store/dispatch/outbox.js'
+import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
+import { initialLeadState, type LeadEvent, stepLead } from '../../../src/store/lead/step.js'
 import { poisonProblem } from '../../../src/store/log/attempts.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { type Command, slice } from '../../../streams/store.js'
@@ -172,6 +174,25 @@ describe('the batches behind the first one', () => {
     steadily(cluster, follower, 5)
     cluster.run(100)
     expect([follower.getState().diary.numbers, cluster.sent.length]).toEqual([upTo(5), 5])
+  })
+
+  it('are reduced right after it if they have overtaken it in the queue of the leader', () => {
+    const cluster = runningDistant(40)
+    const applied = internalsOfStore(cluster.leader()).replica$.value
+    const session = applied.clients.sessions.oldest()!.name
+    const requestAt = (serial: number): ReceivedBatch => ({
+      from: 'n2',
+      text: '',
+      batch: { _tag: 'Reduce', session, serial, hash: 0, commands: [diary.noted(0)], oldest: 1 },
+    })
+    const entry = { request: requestAt(1), id: 'a', chunks: [Uint8Array.of(0)], after: applied, footprint: 0 }
+    const events: ReadonlyArray<LeadEvent> = [
+      ...[3, 2, 1].map((n): LeadEvent => ({ _tag: 'Requested', request: requestAt(n) })),
+      { _tag: 'Applied', applied },
+      { _tag: 'Reduced', entries: [{ ...entry, reduced: { ...applied, batch: entry.request.batch, results: [] } }], rest: [] },
+    ]
+    const { phase } = events.reduce((state, event) => stepLead(state, event)[0], initialLeadState(1_000))
+    expect(phase).toEqual({ _tag: 'Reducing', requests: [requestAt(2), requestAt(3)] })
   })
 
   it('catch up after its loss, which delays no later command', () => {
