@@ -73,7 +73,7 @@ export const distantCluster = (roundTripMs: number, options: Options = {}, seed 
 /** The same, when each replica has a session and knows how far away the others are. */
 export const runningDistant = (...settings: Parameters<typeof distantCluster>) => {
   const cluster = distantCluster(...settings)
-  for (const id of ids) cluster.start(id).dispatch(diary.declined(0)).outcome()
+  for (const id of ids) cluster.start(id).dispatch(diary.declined(0))
   cluster.run(6_000)
   cluster.sent.length = 0
   return cluster

@@ -66,7 +66,7 @@ describe('with a round trip of 40 ms', () => {
   it('an import sends no batch ahead', () => {
     const cluster = runningDistant(40)
     const follower = cluster.followers()[0]!
-    for (const n of upTo(3_000)) follower.dispatch(diary.declined(n)).outcome()
+    for (const n of upTo(3_000)) follower.dispatch(diary.declined(n))
     cluster.run(1_000)
     expect([cluster.sent.length, countAhead(cluster)]).toEqual([3, 0])
   })
