@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { firstValueFrom, switchMap } from 'rxjs'
 import { offlineStorage } from '../../../streams/store.js'
 import { commandKey, database, put, tabKey, write } from '../../../streams/store/page/offline/database.js'
@@ -9,10 +9,11 @@ import { work } from './work.js'
 
 lockAsBrowsersDo()
 beforeEach(emptyDatabases)
+afterEach(() => void jest.restoreAllMocks())
 
 /** Two tabs of Ann, which are connected. Each edit adds a key to the state, so the keys show the order of the edits. */
-const twoTabs = async () => {
-  const { run, open, store, cluster } = await site()
+const twoTabs = async (clockErrorMs = (): number => 0) => {
+  const { run, open, store, cluster } = await site({}, clockErrorMs)
   const tab = async () => {
     const offline = offlineStorage({ name: 'work', user: 'ann' })
     const page = open('ann', { offline })
@@ -70,6 +71,39 @@ describe('the offline edits of two tabs', () => {
     void left.close()
     await run(2_500)
     expect(applied()).toBe('abcdef')
+  })
+
+  // The same tab takes the closed one's edit in both cases. So in one of them, its own edit is the newest.
+  it.each(['abc', 'acb'])('keep the order %s if a tab is closed while two others wait for it', async (order) => {
+    const { run, tab, left, right, goOffline, applied } = await twoTabs()
+    const third = await tab()
+    await goOffline()
+    await third.goOffline()
+    for (const name of order) await [left, right, third]['abc'.indexOf(name)]!.edit(name)
+    for (const page of [right, third]) await page.goOnline()
+    await run(1_000)
+    void left.close()
+    await run(3_500)
+    expect(applied()).toBe(order)
+  })
+
+  it.each([
+    ['1', '2'],
+    ['2', '1'],
+  ])('begin with the sent batches, oldest first, if the closed tabs have the ids %s and %s', async (leftId, rightId) => {
+    jest.spyOn(crypto, 'randomUUID').mockReturnValueOnce(`${leftId}-0-0-0-0`).mockReturnValueOnce(`${rightId}-0-0-0-0`)
+    const { run, tab, left, right, applied } = await twoTabs()
+    await left.edit('_')
+    await right.edit('-')
+    for (const { wire } of [left, right]) wire.isMute = true
+    await left.edit('a')
+    await left.edit('b')
+    await right.edit('c')
+    for (const page of [left, right]) void page.close()
+    await run(300)
+    await tab()
+    await run(1_000)
+    expect(applied()).toBe('_-acb')
   })
 
   it('keep their order if both tabs are closed, behind the edits that 0.9.0 has stored without a time', async () => {

@@ -5,6 +5,11 @@ import { type RecordWrite, type Records, remove } from '../../../raft/storage/re
 import type { PendingCommand } from '../../dispatch/outbox.js'
 import { commandKey, commandsOf, put, removeKey, tabKey, write } from './database.js'
 
+export const commandsIn = ({ batches, waiting }: RestoredCommands<PendingCommand>): ReadonlyArray<PendingCommand> => [
+  ...batches.flatMap(({ commands }) => commands),
+  ...waiting,
+]
+
 /**
  * The pending commands of one tab in the database. One of its asynchronous methods may run at a time. The commands of a
  * batch are written together, and deleted together.
@@ -33,7 +38,7 @@ export class CommandRecords {
     return this.has(command) && this.stored.get(command) !== this.wanted.get(command)
   }
 
-  /** Notes the time of a dispatch. It is never earlier than that of a known command, even if the clock was set back. */
+  /** Notes the time of a dispatch. It is never earlier than that of a pending command, even if the clock was set back. */
   stamp(command: PendingCommand, now: number): void {
     this.latest = Math.max(this.latest, now)
     this.times.set(command, this.latest)
@@ -92,16 +97,16 @@ export class CommandRecords {
   async takeFrom(
     records: Records,
     tab: string,
-    { batches, waiting }: RestoredCommands<PendingCommand>,
+    restored: RestoredCommands<PendingCommand>,
     times: ReadonlyMap<PendingCommand, number>,
   ): Promise<void> {
     for (const [command, time] of times) {
       this.times.set(command, time)
       this.latest = Math.max(this.latest, time)
     }
-    for (const { id, commands } of batches) this.set(commands, id)
-    this.set(waiting, null)
-    const all = [...batches.flatMap(({ commands }) => commands), ...waiting]
+    for (const { id, commands } of restored.batches) this.set(commands, id)
+    this.set(restored.waiting, null)
+    const all = commandsIn(restored)
     try {
       await this.put(records, all, [remove(commandsOf(tab)), removeKey(tabKey(tab))])
     } catch (error) {

@@ -37,7 +37,7 @@ import { DispatchError, type DispatchEnding } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
 import { clonePlain } from '../../../../src/values/json.js'
 import { loadingState } from '../pageState.js'
-import { CommandRecords } from './commandRecords.js'
+import { CommandRecords, commandsIn } from './commandRecords.js'
 import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
 import { logouts } from './logouts.js'
 import { mayHaveBatch, restoreCommands } from './restored.js'
@@ -131,7 +131,7 @@ export class TabJournal implements PageJournal {
 
   store(batch: Batch<PendingCommand>): Observable<Response['result'] | null> {
     const times = {
-      oldest: this.commands.timeOf(this.commands.inOrder()[0]!),
+      oldest: (): number => this.commands.timeOf(this.commands.inOrder()[0]!),
       batch: this.commands.hasSerials(batch) ? null : batch.commands.map((command) => this.commands.timeOf(command)),
     }
     return this.turns
@@ -315,21 +315,32 @@ export class TabJournal implements PageJournal {
   private async adopt(records: Records, isOpening: boolean): Promise<void> {
     const outbox = this.page.outbox()
     const maxSize = this.page.maxPending + (isOpening ? outbox.size : 0)
+    const taken: RestoredCommands<PendingCommand>[] = []
     try {
       for (const tab of (await firstValueFrom(records.within(tabs))).map((record) => valueIn(shape.string, record))) {
-        if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
+        const size = outbox.size + taken.flatMap(commandsIn).length
+        if (tab === null || tab === this.tab || size >= maxSize || this.closing !== undefined) continue
         const taken$ = locked(this.lockOf(tab)).pipe(
           inTime(this.page.scheduler),
           concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab) : of(null))),
         )
-        const taken = await firstValueFrom(taken$)
-        if (taken === null) continue
-        this.turns.onAdopted()
-        outbox.restore(taken, this.commands.inOrder())
+        const found = await firstValueFrom(taken$)
+        if (found !== null) taken.push(found)
       }
     } catch (error) {
       this.survive('The commands of closed pages cannot be taken. They stay stored')(error)
+    } finally {
+      this.turns.isAdopting = false
+      if (taken.length > 0) this.restore(taken)
     }
+  }
+
+  /** The outbox keeps the order in which it gets batches, so it gets those of all closed tabs together. */
+  private restore(taken: ReadonlyArray<RestoredCommands<PendingCommand>>): void {
+    const timeOf = ({ commands }: Batch<PendingCommand>): number => this.commands.timeOf(commands[0]!)
+    const batches = taken.flatMap(({ batches }) => batches).sort((a, b) => timeOf(a) - timeOf(b))
+    this.turns.onAdopted()
+    this.page.outbox().restore({ batches, waiting: taken.flatMap(({ waiting }) => waiting) }, this.commands.inOrder())
   }
 
   private async takeFrom(records: Records, tab: string): Promise<RestoredCommands<PendingCommand>> {
@@ -337,6 +348,7 @@ export class TabJournal implements PageJournal {
       await firstValueFrom(records.within(commandsOf(tab))),
       this.page.rootReducer,
     )
+    this.turns.isAdopting = true
     await this.commands.takeFrom(records, tab, restored, times)
     if (isDamaged) this.report('A stored command is lost', 'It is damaged, or a later release has written it.')
     for (const [command, message] of refused) this.announce(command, { _tag: 'Refused', message })

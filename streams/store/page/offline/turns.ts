@@ -11,8 +11,8 @@ const maxWaitMs = 15_000
 
 /** The times at which commands were dispatched. */
 interface Times {
-  /** That of the oldest pending command of this tab. */
-  readonly oldest: number
+  /** That of the oldest pending command of this tab. It changes when the tab takes the commands of a closed one. */
+  readonly oldest: () => number
   /** Those of the batch. Null if a server may have it, because it must then stay as it is. */
   readonly batch: ReadonlyArray<number> | null
 }
@@ -28,6 +28,8 @@ interface Times {
 export class Turns {
   /** True while the pending commands include some that have waited. Other commands never wait for another tab. */
   hasBacklog = false
+  /** True while the commands of closed tabs may be stored as this tab's, and are not in its outbox yet. */
+  isAdopting = false
   /** True if the commands of a closed tab may belong before the batch that the outbox has made. */
   private isReordered = false
   /** It adds up over connections, so that short ones cannot prolong the wait. */
@@ -59,18 +61,18 @@ export class Turns {
   }
 
   /** Waits until no other tab has an older command, and emits the time of their next one. It gives up with Infinity. */
-  private afterOlder(records: Records, oldest: number): Observable<number> {
+  private afterOlder(records: Records, oldest: () => number): Observable<number> {
     const since = this.scheduler.now() - this.waitedMs
     return defer(() => records.within(allCommands)).pipe(
       map((found) => this.oldestOfOthers(found)),
       repeat({ delay: () => timer(lookMs, this.scheduler) }),
       tap(() => (this.waitedMs = this.scheduler.now() - since)),
-      first((next) => next >= oldest || this.waitedMs >= maxWaitMs),
+      first((next) => (next >= oldest() && !this.isAdopting) || this.waitedMs >= maxWaitMs),
       // A database that fails holds nothing up, and the journal reports it.
       catchError(() => of(-Infinity)),
       map((next) => {
         this.waitedMs = 0
-        this.hasBacklog = next >= oldest
+        this.hasBacklog = next >= oldest()
         return this.hasBacklog ? next : Infinity
       }),
     )
