@@ -106,6 +106,20 @@ describe('the offline edits of two tabs', () => {
     expect(applied()).toBe('_-acb')
   })
 
+  it('keep their order after a tab has sent an edit with a clock that was a day ahead', async () => {
+    let clockErrorMs = 0
+    const { run, left, right, editInTurns, goOffline, applied } = await twoTabs(() => clockErrorMs)
+    clockErrorMs = 86_400_000
+    const edited = left.edit('_')
+    clockErrorMs = 0
+    await edited
+    await goOffline()
+    await editInTurns()
+    for (const page of [left, right]) await page.goOnline()
+    await run(2_000)
+    expect(applied()).toBe('_abcdef')
+  })
+
   it('keep their order if both tabs are closed, behind the edits that 0.9.0 has stored without a time', async () => {
     const { run, cluster, tab, left, right, editInTurns, goOffline, applied } = await twoTabs()
     await goOffline()

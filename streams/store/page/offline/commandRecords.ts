@@ -72,6 +72,7 @@ export class CommandRecords {
   end(command: PendingCommand): void {
     this.unsaved.delete(command)
     this.wanted.delete(command)
+    if (this.isEmpty) this.latest = 0
   }
 
   /** The database may have lost its records. */
