@@ -50,6 +50,8 @@ export interface SubscriptionsState<Page extends ReceivedState = ReceivedState> 
 
 /** The page's state, whose parts include the results that its last server has sent. */
 export interface ReceivedState {
+  /** `Restored`: it comes from offline storage, and no server has sent one since. */
+  readonly phase?: 'Unidentified' | 'Loading' | 'Restored' | 'Received'
   readonly user: string | null
   readonly history: string | null
   readonly version: number
@@ -164,12 +166,13 @@ const isOtherVersion = ({ page, builtFor }: SubscriptionsState): boolean =>
 
 /**
  * The results that are shown, and whose rows join the page's tables. While a server is followed, those are live.
- * The newest comes last, so its rows count. The cached results stand in for a query that has none yet.
+ * The newest comes last, so its rows count. After a reload, the result that was live last stands in for a query that
+ * has none yet. Older cached results do not, because they may have rows that the page has seen deleted.
  */
 export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedResult> => {
-  const takesCached = state.connection._tag !== 'Following' && hasWaitingQuery(state)
+  const standIn = state.page?.phase === 'Restored' && hasWaitingQuery(state) ? state.byAge.at(-1) : undefined
   return state.byAge.flatMap((key) => {
-    const result = takesCached || state.subscriptions.has(key) ? lastResult(state, key) : undefined
+    const result = key === standIn || state.subscriptions.has(key) ? lastResult(state, key) : undefined
     const isJoined = state.connection._tag !== 'Following' || result === liveResult(state, key)
     return result !== undefined && hasValue(result) && isJoined ? [result] : []
   })

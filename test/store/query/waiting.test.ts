@@ -3,6 +3,7 @@ import { offlineStorage } from '../../../streams/store.js'
 import { lockAsBrowsersDo } from '../../base/browser/locks.js'
 import { emptyDatabases } from '../serve/databases.js'
 import { recorded, site } from './site.js'
+import { work } from './work.js'
 
 lockAsBrowsersDo()
 beforeEach(emptyDatabases)
@@ -32,6 +33,29 @@ describe('the rows of a list that was left', () => {
     await page.goOnline()
     expect([titles.all, [...page.getState().work.issues.keys()]]).toEqual([['t20'], ['b']])
   })
+
+  it.each([{ isReloaded: false }, { isReloaded: true }])(
+    'do not return from the cache, which may have deleted ones: after a reload: $isReloaded',
+    async ({ isReloaded }) => {
+      const { open, run, dispatch } = await site()
+      const first = open('ann', storage())
+      const former = recorded(first.query$('board', { team: 'acme' }))
+      await run(300)
+      former.end()
+      await run(2_000)
+      await dispatch(work.deleted('a'))
+      first.query$('board', { team: 'acme', limit: 2 }).subscribe()
+      await run(2_000)
+      await first.goOffline()
+      if (isReloaded) void first.close()
+      await run(300)
+      const page = isReloaded ? open('ann', storage()) : first
+      page.wire.isDown = true
+      page.query$('issue', 'e').subscribe()
+      await run(2_000)
+      expect([...page.getState().work.issues.keys()]).toEqual(['b', 'c'])
+    },
+  )
 
   it('are there after a reload without a server, while a query has no result', async () => {
     const { open, run } = await site()
