@@ -49,7 +49,7 @@ const notifyFailure = (name: string, failure: DispatchFailure): void => {
 /** The name of this tab's newest edit, until that has ended. */
 export const lastEdit$ = new BehaviorSubject('')
 
-/** The page shows the effect at once. If the server then declines the command, the effect goes, and the reason shows. */
+/** The page shows the effect at once. If the server declines the command, the effect goes, and the reason shows. */
 export const send = async (command: Command): Promise<void> => {
   const name = nameOf(command, page.optimistic.getState())
   lastEdit$.next(name)
@@ -94,7 +94,7 @@ export const logInAgain = (): void => {
 
 const showLogin = (): void => {
   forgetLogin()
-  location.replace(location.pathname) // The next user does not begin in the team of this one.
+  location.replace('/') // The next user does not begin in the team of this one.
 }
 
 export const logOut = async (): Promise<void> => {
