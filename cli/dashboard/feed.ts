@@ -16,7 +16,7 @@ import { count, counted } from '../view/format.js'
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
 const maxKeptLength = 16 << 20
 const maxChanges = 20
-/** The last errors of so many reducers stay when older commands are dropped. A replica keeps as many. */
+/** The most reducers whose last error stays when older commands are dropped. A replica has the same limit. */
 const maxLastErrors = 64
 
 const Patch = t.intersection([t.type({ op: t.string, path: t.array(t.union([t.string, t.number])) }), t.partial({ value: t.unknown })])

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { defer, filter, finalize, first, forkJoin, from, map, type Observable, of, race, repeat, switchMap, tap } from 'rxjs'
+import { defer, filter, finalize, first, forkJoin, from, map, type Observable, of, race, repeat, switchMap, tap, timeout } from 'rxjs'
 import { isSameAddress } from '../../src/raft/state/address.js'
 import { decoded } from '../client/memberLines.js'
 import { done, type Outcome } from '../outcome.js'
@@ -24,7 +24,7 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
       const [replica] = readers
       if (replica === undefined) return of(whyNoCommands(survey))
       // A replica that has restarted from a snapshot lacks the errors before it, so all are asked.
-      const recalled$ = readers.length === 1 ? of([]) : forkJoin(readers.map((one) => lastErrorsOf(survey.cluster, one)))
+      const recalled$ = readers.length === 1 ? of([]) : forkJoin(readers.map((one) => lastErrorsInTime(survey.cluster, one)))
       return recalled$.pipe(
         tap((lastErrors) => feed.recall(lastErrors.flat())),
         switchMap(() => race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))),
@@ -42,6 +42,10 @@ const whyNoCommands = ({ members }: Survey): string => {
   if (!members.some(hasCommands)) return 'These replicas show no commands. That needs a store, or a scan.'
   return members.some(({ status }) => status?.role === 'Leader') ? 'No replica is ready.' : 'The cluster has no leader.'
 }
+
+/** The signal of a request ends it only after the replica's welcome, so the wait has a limit of its own. */
+const lastErrorsInTime = (cluster: Cluster, replica: Asked): Observable<ReadonlyArray<string>> =>
+  from(lastErrorsOf(cluster, replica)).pipe(timeout({ first: recallMs, with: () => of([]) }))
 
 /** Reads only the first line of a replica's commands. A replica that does not answer has no errors. */
 const lastErrorsOf = async (cluster: Cluster, replica: Asked): Promise<ReadonlyArray<string>> => {
