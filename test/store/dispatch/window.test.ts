@@ -3,7 +3,8 @@ import * as t from 'io-ts'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import { oldestPeerVersion } from '../../../src/raft/state/version.js'
-import { emptyOutbox, type OutboxEvent, type OutboxState, type QueuedCommand, stepOutbox } from '../../../src/store/dispatch/outbox.js'
+import { emptyOutbox, type OutboxEvent, type OutboxState, type QueuedCommand } from '../../../src/store/dispatch/outbox.js'
+import { stepWindow } from '../../../src/store/dispatch/window.js'
 import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
 import { initialLeadState, type LeadEvent, stepLead } from '../../../src/store/lead/step.js'
 import { poisonProblem } from '../../../src/store/log/attempts.js'
@@ -150,8 +151,8 @@ describe('one batch is in flight', () => {
       { _tag: 'Answered', result: { _tag: 'Registered', session: 1 }, mayBeApplied: false, context },
       { _tag: 'Dispatched', command: commandOf(1, second), context },
     ]
-    const sending = events.reduce<OutboxState<QueuedCommand>>((state, event) => stepOutbox(state, event)[0], emptyOutbox)
-    expect(stepOutbox(sending, { _tag: 'Paced', context })[1].map(({ _tag }) => _tag)).toEqual(expected)
+    const sending = events.reduce<OutboxState<QueuedCommand>>((state, event) => stepWindow(state, event)[0], emptyOutbox)
+    expect(stepWindow(sending, { _tag: 'Paced', context })[1].map(({ _tag }) => _tag)).toEqual(expected)
   })
 })
 
