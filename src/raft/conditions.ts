@@ -7,8 +7,13 @@ import type { Server } from './state/server.js'
  * condition, and this file says what each means (docs/conditions.md). No condition decides a vote or a commit.
  */
 
+const wanted = 0
+const avoided = 1
+const yielding = 2
+const unable = 3
+
 /** How well a server would lead. A lower rank is better, and a leader hands over to a voter of a better rank. */
-export const ranks = { wanted: 0, avoided: 1, yielding: 2, unable: 3 } as const
+export const ranks = { wanted, avoided, yielding, unable } as const
 
 export interface Meaning {
   /** False takes the replica out of service. Disks fill together, so a full one alone must not block a deployment. */
@@ -19,8 +24,6 @@ export interface Meaning {
   readonly stores: boolean
   readonly rank: number
 }
-
-const { wanted, avoided, yielding, unable } = ranks
 
 /** Of several conditions, the first one in this table is named first. */
 // prettier-ignore
