@@ -339,6 +339,56 @@ const storiesForEachScreen = {
     }
   },
 
+  'unsent text stays with its team and its issue, also after a reload or a delete': async (profile, _, name) => {
+    const [tab, other] = await twoTabsAtIssue(profile, name)
+    await tab.getByLabel('Write a comment').fill('Half a thought')
+    await tab.goBack()
+    await tab.getByLabel('What needs to be done?').fill('A secret')
+    await enter(tab, 'New team', `z-${name}`)
+    await tab.getByRole('heading', { name: `z-${name}` }).waitFor()
+    assert.equal(await tab.getByLabel('What needs to be done?').inputValue(), '')
+    await tab.goBack()
+    await tab.reload()
+    await rowsOf(tab).waitFor()
+    assert.equal(await tab.getByLabel('What needs to be done?').inputValue(), 'A secret')
+    await rowsOf(tab).click()
+    assert.equal(await tab.getByLabel('Write a comment').inputValue(), 'Half a thought')
+    other.on('dialog', (dialog) => dialog.accept())
+    await other.getByRole('button', { name: 'Delete' }).click()
+    await tab.getByText('You have not sent this comment: Half a thought').waitFor()
+  },
+
+  'a long comment that is declined shows its reason first, and outlasts a reload': async (profile, _, name) => {
+    const other = await withTeam(profile, name)
+    await file(other, 'Shared')
+    await isSavedOnce(other, 'Shared')
+    await rowsOf(other).click()
+    const tab = await profile.newPage()
+    const link = await switchableLink(tab)
+    await tab.goto(other.url())
+    await enter(tab, 'Your name', name)
+    await tab.getByRole('heading', { name: 'Shared' }).waitFor()
+    await link(false)
+    other.on('dialog', (dialog) => dialog.accept())
+    await other.getByRole('button', { name: 'Delete' }).click()
+    await other.getByRole('link', { name: 'To do 0', exact: true }).waitFor()
+    const text = 'A long story. '.repeat(130).trim()
+    await comment(tab, text)
+    await link(true)
+    await tab.getByRole('alert').waitFor()
+    await tab.reload()
+    await isInView(tab.getByRole('button', { name: 'Dismiss' }))
+    assert.match(await tab.getByRole('alert').textContent(), new RegExp(`^Your comment on “Shared” was not saved.*Dismiss “${text}”$`))
+  },
+
+  'an offline tab counts the edits of the others': async (profile, _, name) => {
+    const link = await switchableLink(profile)
+    const [writer, tab] = await twoTabsAtIssue(profile, name)
+    await link(false)
+    await comment(writer, 'Not sent yet')
+    await tab.getByText('Your other tabs have 1 more to send.').waitFor()
+  },
+
   'the status and a notice are in view, and name the issue': async (profile, _, name) => {
     const other = await withLongList(profile, name)
     const tab = await profile.newPage()

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { firstDiagram } from './diagram.js'
 import { maxLinkCharacters } from './session.js'
 
@@ -63,33 +63,39 @@ export interface Draft {
 export const useDraft = (): Draft => {
   const [text, setText] = useState(firstText)
   const [isOpen, setOpen] = useState(isAtEditor)
+  // Each entry of the history names its draft. Back and Forward then replace only the text of another draft.
+  const name = useRef<unknown>(history.state ?? Math.random())
   const change = (typed: string): void => {
     store(typed)
     setText(typed)
   }
   const keep = (): void => {
-    if (isAtEditor()) history.replaceState(null, '', addressOf(text))
+    if (isAtEditor()) history.replaceState(name.current, '', addressOf(text))
   }
   useEffect(() => {
     const resting = setTimeout(keep, restMs)
     return () => clearTimeout(resting)
-  }, [text])
+  }, [text, isOpen])
   useEffect(() => {
     const follow = (): void => {
       const given = linked()
-      if (given !== null) change(given)
+      if (given !== null && history.state !== name.current) {
+        name.current = history.state ?? Math.random()
+        change(given)
+      }
       setOpen(isAtEditor())
     }
     addEventListener('popstate', follow)
     return () => removeEventListener('popstate', follow)
   }, [])
-  const go = (address: string): void => {
+  const go = (address: string, nextName: unknown = name.current): void => {
     keep()
-    history.pushState(null, '', address)
+    name.current = nextName
+    history.pushState(nextName, '', address)
     setOpen(isAtEditor())
   }
   const open = (opened: string): void => {
-    go(addressOf(opened))
+    go(addressOf(opened), opened === text ? name.current : Math.random())
     change(opened)
   }
   const close = (link: string | null): void => {

@@ -1,7 +1,7 @@
 import { useSelect } from 'rxraft/react'
 import { hasExpired } from './login.ts'
 import { useValue } from './parts.tsx'
-import { isStuck$, lastEdit$, logInAgain, notice$, page } from './session.ts'
+import { inAllTabs$, isStuck$, lastEdit$, logInAgain, notice$, page } from './session.ts'
 
 /** The state of the connection, and the edits that wait for it. */
 export const Status = () => {
@@ -9,6 +9,7 @@ export const Status = () => {
   const { pending, fit } = useSelect(page.status)
   const isStuck = useValue(isStuck$)
   const lastEdit = useValue(lastEdit$)
+  const elsewhere = useValue(inAllTabs$) - pending
   const isLive = isOnline && !isStuck
   return (
     <p role="status">
@@ -17,6 +18,7 @@ export const Status = () => {
         {pending > 0 && ` · ${pending} ${isLive ? 'to send' : 'not saved yet'}`}
         {fit === 'Outdated' && ' · reload for the new version'}
       </span>
+      {elsewhere > 0 && <small>Your other tabs have {elsewhere} more to send.</small>}
       {pending > 0 && !isLive && <small>{lastEdit}</small>}
     </p>
   )
@@ -33,9 +35,10 @@ export const Alerts = () => {
           Your session has expired. Your edits are kept. <button onClick={logInAgain}>Log in again</button>
         </p>
       )}
-      {notices.map((notice, i) => (
+      {notices.map(({ message, text }, i) => (
         <p key={i} role="alert">
-          {notice} <button onClick={() => notice$.next(notices.toSpliced(i, 1))}>Dismiss</button>
+          {message} <button onClick={() => notice$.next(notices.toSpliced(i, 1))}>Dismiss</button>
+          {text && <span> “{text}”</span>}
         </p>
       ))}
     </>

@@ -33,7 +33,7 @@ export const App = () => {
           </a>
         ))}
         <Entry label="New team" action="Add" schema={Name} onEnter={found} />
-        {team !== undefined && <Members team={team} />}
+        {team !== undefined && <Members key={team} team={team} />}
         <footer className="person">
           <Avatar name={user} /> {user}
           <button className="plain" onClick={() => void logOut()}>

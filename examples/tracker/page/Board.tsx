@@ -18,7 +18,7 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
   return (
     <>
       <h1>{team}</h1>
-      <Entry label="What needs to be done?" action="File issue" schema={Title} onEnter={file} />
+      <Entry label="What needs to be done?" action="File issue" draft={team} schema={Title} onEnter={file} />
       <nav className="tabs" aria-label="Filter">
         {Status.options.map((one) => (
           <a key={one} href={linkTo({ team, assignee, status: one })} aria-current={one === status}>

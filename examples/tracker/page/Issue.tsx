@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import { useInfiniteQuery, useSelect } from 'rxraft/react'
 import { type Issue as Row, keyOf, newId, Status, statusNames, Text, Title, work } from '../app.ts'
-import { Avatar, Byline, Entry, More, Result } from './parts.tsx'
+import { Avatar, Byline, draftOf, Entry, More, Result } from './parts.tsx'
 import { linkTo, type Place } from './place.ts'
 import { page, send } from './session.ts'
 
@@ -18,7 +18,10 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
     <>
       <a href={linkTo({ ...place, issue: undefined })}>← {on.team}</a>
       {issue === undefined || result._tag === 'Refused' ? (
-        <Result of={result}>{() => <p className="note">This issue does not exist.</p>}</Result>
+        <>
+          <Result of={result}>{() => <p className="note">This issue does not exist.</p>}</Result>
+          {draftOf(key) && <p>You have not sent this comment: {draftOf(key)}</p>}
+        </>
       ) : (
         <>
           <h1>{issue.title}</h1>
@@ -26,6 +29,7 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
           <Entry
             label="Write a comment"
             action="Comment"
+            draft={key}
             schema={Text}
             onEnter={(text) => send(work.commented({ on, id: newId(), text }))}
           />

@@ -10,4 +10,5 @@ export const hasExpired = (): boolean => Number(token()?.split(':')[1]) <= Date.
 
 export const logIn = (name: string): void => sessionStorage.setItem('token', `${name}:${Date.now() + sessionMs}`)
 
-export const forgetLogin = (): void => sessionStorage.removeItem('token')
+/** The drafts and the notices of the user go with their token. */
+export const forgetLogin = (): void => sessionStorage.clear()

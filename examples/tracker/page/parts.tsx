@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useRef, useState } from 'react'
+import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from 'react'
 import type { BehaviorSubject } from 'rxjs'
 import type { InfiniteResult, QueryRefused, QueryResult } from 'rxraft/store'
 import type { z } from 'zod'
@@ -29,32 +29,53 @@ interface EntryProps {
   action: string
   /** The text to change. Such a field takes the focus. */
   initial?: string
+  /** The tab keeps unsent text under this name, so it outlasts a reload, and stays with its team or its issue. */
+  draft?: string
   schema: z.ZodType<string>
   onEnter: (text: string) => unknown
 }
 
+/** The text that the user has typed into a field, and has not sent. */
+export const draftOf = (name: string): string | undefined => sessionStorage.getItem(`draft ${name}`) || undefined
+
 /** A form with one field. The schema of a command checks it, and the browser shows what is wrong. */
-export const Entry = ({ label, action, initial, schema, onEnter }: EntryProps) => (
-  <form
-    onSubmit={(event) => {
-      event.preventDefault()
-      onEnter(schema.parse(new FormData(event.currentTarget).get('text')))
-      event.currentTarget.reset()
-    }}
-  >
-    <input
-      name="text"
-      aria-label={label}
-      placeholder={label}
-      defaultValue={initial}
-      autoFocus={initial !== undefined}
-      autoComplete="off"
-      required
-      onInput={({ currentTarget: field }) => field.setCustomValidity(schema.safeParse(field.value).error?.issues[0]?.message ?? '')}
-    />
-    <button>{action}</button>
-  </form>
-)
+export const Entry = ({ label, action, initial, draft, schema, onEnter }: EntryProps) => {
+  const field = useRef<HTMLInputElement>(null)
+  const onChange = (): void => {
+    const { value } = field.current!
+    field.current!.setCustomValidity(value && (schema.safeParse(value).error?.issues[0]?.message ?? ''))
+    if (draft === undefined) return
+    if (value === '') sessionStorage.removeItem(`draft ${draft}`)
+    else sessionStorage.setItem(`draft ${draft}`, value)
+  }
+  useLayoutEffect(() => {
+    if (draft !== undefined) field.current!.value = draftOf(draft) ?? ''
+    onChange()
+  }, [draft])
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault()
+        const text = schema.parse(field.current!.value)
+        event.currentTarget.reset()
+        onChange()
+        onEnter(text)
+      }}
+    >
+      <input
+        ref={field}
+        aria-label={label}
+        placeholder={label}
+        defaultValue={initial}
+        autoFocus={initial !== undefined}
+        autoComplete="off"
+        required
+        onInput={onChange}
+      />
+      <button>{action}</button>
+    </form>
+  )
+}
 
 /** The end of a list. It loads more rows when it comes near the screen. */
 export const More = ({ of }: { of: InfiniteResult<unknown, Iterable<unknown>> }) => {

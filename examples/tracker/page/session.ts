@@ -1,6 +1,7 @@
 /// <reference types="vite/client" />
-import { BehaviorSubject, concat, filter, map, of, pairwise, startWith, switchMap, timer } from 'rxjs'
+import { BehaviorSubject, concat, distinctUntilChanged, exhaustMap, filter, map, of, pairwise, startWith, switchMap, timer } from 'rxjs'
 import { connectStore, DispatchError, type DispatchFailure, offlineStorage, remoteQueries, type StoreCommand } from 'rxraft/store'
+import { z } from 'zod'
 import { app, type Command, type IssueRef, keyOf, type State, work } from '../app.ts'
 import type { queries } from '../server/access.ts'
 import { forgetLogin, logIn, token, user } from './login.ts'
@@ -18,9 +19,16 @@ export const page = connectStore({ ...app, url, token, offline, queries: remoteQ
 // Vite would run this file again at a save, and leave the former connection open.
 import.meta.hot?.accept(() => location.reload())
 
-/** What the user must know, until they dismiss it. */
-export const notice$ = new BehaviorSubject<ReadonlyArray<string>>([])
-const notify = (notice: string): void => notice$.next([notice, ...notice$.value])
+/** `text` is a comment that is too long for the message. */
+const Notices = z.array(z.object({ message: z.string(), text: z.string().optional() }))
+
+/** What the user must know, until they dismiss it. It may have the only copy of their text, so the tab keeps it. */
+export const notice$ = new BehaviorSubject(Notices.parse(JSON.parse(sessionStorage.getItem('notices') ?? '[]')))
+notice$.subscribe((notices) => sessionStorage.setItem('notices', JSON.stringify(notices)))
+const notify = (message: string, text?: string): void => notice$.next([{ message, text }, ...notice$.value])
+
+const longTextOf = (command: StoreCommand): string | undefined =>
+  work.commented.match(command) && command.payload.text.length > 100 ? command.payload.text : undefined
 
 /** A failed edit vanishes from the screen, so its name has its issue, and repeats what the user has typed. */
 const nameOf = (command: StoreCommand, ...states: ReadonlyArray<State>): string => {
@@ -31,19 +39,20 @@ const nameOf = (command: StoreCommand, ...states: ReadonlyArray<State>): string 
   const issue = known === undefined ? 'an issue' : `“${known.title}”`
   if (work.founded.match(command)) return `The team “${String(payload)}”`
   if (work.filed.match(command)) return `The issue “${title}”`
-  if (text !== undefined) return `Your comment on ${issue} (“${text}”)`
+  if (text !== undefined) return `Your comment on ${issue}${longTextOf(command) ? '' : ` (“${text}”)`}`
   if (title !== undefined) return `The new title of ${issue} (“${title}”)`
   if (user !== undefined) return `Your change of the member “${user}”`
   return id === '' ? 'Your change' : `Your change of ${issue}`
 }
 
 /** Only the reason of a reducer is written for users. Other failures have advice for you, so they go to the console. */
-const notifyFailure = (name: string, failure: DispatchFailure): void => {
-  if (failure._tag === 'Declined') return notify(`${name} was not saved. ${typeof failure.reason === 'string' ? failure.reason : ''}`)
+const notifyFailure = (command: StoreCommand, name: string, failure: DispatchFailure): void => {
+  const say = (what: string): void => notify(`${name} ${what}`, longTextOf(command))
+  if (failure._tag === 'Declined') return say(`was not saved. ${typeof failure.reason === 'string' ? failure.reason : ''}`)
   console.warn(name, failure)
   // Such an edit may have been applied, so the user decides whether to repeat it.
-  if (failure._tag === 'Indeterminate') notify(`${name} may not have been saved. Check it.`)
-  else notify(`${name} was not saved. Try again later.`)
+  if (failure._tag === 'Indeterminate') say('may not have been saved. Check it.')
+  else say('was not saved. Try again later.')
 }
 
 /** The name of this tab's newest edit, until that has ended. */
@@ -56,7 +65,7 @@ export const send = async (command: Command): Promise<void> => {
   try {
     await page.dispatch(command)
   } catch (error) {
-    notifyFailure(name, error instanceof DispatchError ? error.reason : { _tag: 'Refused', message: String(error) })
+    notifyFailure(command, name, error instanceof DispatchError ? error.reason : { _tag: 'Refused', message: String(error) })
   }
   if (lastEdit$.value === name) lastEdit$.next('')
 }
@@ -65,7 +74,7 @@ export const send = async (command: Command): Promise<void> => {
 let stored = page.optimistic.getState()
 page.optimistic$.pipe(filter(() => page.status.getState().phase === 'Restored')).subscribe((state) => (stored = state))
 page.restored$.subscribe(({ command, event }) => {
-  if (event._tag !== 'Reduced') notifyFailure(nameOf(command, page.optimistic.getState(), stored), event)
+  if (event._tag !== 'Reduced') notifyFailure(command, nameOf(command, page.optimistic.getState(), stored), event)
 })
 
 // The notices above cover these edits too, as `Indeterminate`.
@@ -85,6 +94,16 @@ page.status$
     switchMap(([, pending]) => concat(of(false), pending === 0 ? [] : timer(4_000).pipe(map(() => true)))),
   )
   .subscribe(isStuck$)
+
+/** The unsent edits of all tabs, while this one is offline. After a reload, another tab may have taken this tab's. */
+export const inAllTabs$ = new BehaviorSubject(0)
+page.connection$
+  .pipe(
+    map(({ _tag }) => _tag === 'Following'),
+    distinctUntilChanged(),
+    switchMap((isOnline) => (isOnline ? of(0) : timer(1_000, 1_000).pipe(exhaustMap(() => offline.countPending().catch(() => 0))))),
+  )
+  .subscribe(inAllTabs$)
 
 /** The edits that have waited for the login are sent now. */
 export const logInAgain = (): void => {

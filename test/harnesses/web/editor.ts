@@ -58,6 +58,21 @@ export const typingChecks: Readonly<Record<string, Check['check']>> = onEachScre
     await keeps(tab, text)
   },
 
+  'Back and Forward keep the newest text of a diagram': async (page, url) => {
+    const text = `# newer\n${firstDiagram}`
+    await openEditor(page, url)
+    await editorIn(page).fill(`# older\n${firstDiagram}`)
+    await press(page, 'Back to the cluster')
+    await press(page, 'Edit marbles')
+    await editorIn(page).fill(text)
+    await page.goBack()
+    await page.goForward()
+    await keeps(page, text)
+    await page.goBack()
+    await page.goBack()
+    await keeps(page, text)
+  },
+
   'a diagram that is too long for a link outlasts a reload': async (page, url) => {
     const text = `${'// A long comment.\n'.repeat(500)}${firstDiagram}`
     await openEditor(page, url)
