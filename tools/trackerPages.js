@@ -234,7 +234,8 @@ const stories = {
       const path = join(project, 'page/session.ts')
       const source = readFileSync(path, 'utf8')
       writeFileSync(path, `${source}notify('The file was saved.')\n`)
-      await tab.getByText('The file was saved.').waitFor()
+      // The file runs before and after the reload, and the tab keeps both notices.
+      await tab.getByText('The file was saved.').first().waitFor()
       await shows(tab, 'Live')
       const countOpen = () =>
         globalThis.sockets.filter((socket) => socket.url.endsWith('/store') && socket.readyState <= socket.OPEN).length
