@@ -6,7 +6,7 @@ import { voterSets } from '../../raft/state/configuration.js'
 import type { Moment } from '../../raft/waits.js'
 import type { Transition } from '../../transition.js'
 import { type ClockOffset, type ClockVerdict, isFar, judgeClock, maxClockSkewMs } from './clockVerdict.js'
-import { type Distance, longRoundTripMs, longRoundTripTo, unknownDistance, withRoundTrip } from './distance.js'
+import { type Distance, isNear, longRoundTripMs, longRoundTripTo, unknownDistance, withRoundTrip } from './distance.js'
 
 /*
  * A store compares its wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
@@ -98,7 +98,9 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       // The margin covers the delay of the question, and the error of its sender's own measurement.
       const isFarAsker = Math.abs(wallNow - askedAt) > maxClockSkewMs - maxRoundTripMs
       const others = comparison.farAskers.filter((id) => id !== from)
-      const answer = tell(from, { _tag: 'ClockAnswered', askedAt, answeredAt: wallNow, ...(isFree(comparison, now) && { isFree: true }) })
+      // A near server has nothing to confirm, and gets the shorter answer.
+      const saysFree = !isNear(distanceTo(comparison, from)) && isFree(comparison, now)
+      const answer = tell(from, { _tag: 'ClockAnswered', askedAt, answeredAt: wallNow, ...(saysFree && { isFree: true }) })
       return [{ ...comparison, farAskers: isFarAsker ? [...others, from] : others }, [answer]]
     }
     case 'ClockAnswered': {
@@ -106,7 +108,7 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       const aheadMs = event.askedAt + roundTripMs / 2 - event.answeredAt
       if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return [comparison, []]
       const wereFree = event.isFree === true && isFree(comparison, now)
-      const distance = withRoundTrip(comparison.samples.get(event.from)?.distance ?? unknownDistance, roundTripMs, wereFree)
+      const distance = withRoundTrip(distanceTo(comparison, event.from), roundTripMs, wereFree)
       const sample = { round: comparison.round, aheadMs, originMs: originOf(clocks), distance }
       return [{ ...comparison, samples: new Map(comparison.samples).set(event.from, sample) }, [{ _tag: 'Measured' }]]
     }
@@ -114,6 +116,8 @@ export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks
       return absurd(event)
   }
 }
+
+const distanceTo = ({ samples }: Comparison, id: NodeId): Distance => samples.get(id)?.distance ?? unknownDistance
 
 const isFree = ({ wasFree, waitsUntil }: Comparison, now: number): boolean => wasFree && now <= waitsUntil + maxLateMs
 
@@ -142,8 +146,8 @@ export const verdictOn = ({ samples, firstRoundAt }: Comparison, clocks: Clocks)
 }
 
 /** The round trip of the network for a batch to that leader, if it is long. Otherwise 0. */
-export const longRoundTripOf = ({ samples }: Comparison, { log }: Clocks['server'], leader: NodeId): number =>
-  longRoundTripTo(leader, voterSets(log.configuration), (voter) => samples.get(voter)?.distance)
+export const longRoundTripOf = (comparison: Comparison, { log }: Clocks['server'], leader: NodeId): number =>
+  longRoundTripTo(leader, voterSets(log.configuration), (voter) => distanceTo(comparison, voter))
 
 /** True if the clock of any voter is far from this one. */
 export const hasFarSample = ({ samples }: Comparison, clocks: Omit<Clocks, 'server'>): boolean => {

@@ -27,15 +27,18 @@ export const withRoundTrip = (before: Distance, roundTripMs: number, wereFree: b
   return roundTripMs < before.leastMs ? { leastMs, confirmations: 0 } : before
 }
 
+/** True for ever once a single round trip was short. */
+export const isNear = ({ leastMs }: Distance): boolean => leastMs < longRoundTripMs
+
 /** The round trip to the leader, or to a majority if that is longer. It is 0 unless it is long, and confirmed. */
 export const longRoundTripTo = <Id>(
   leader: Id,
   voterSets: ReadonlyArray<ReadonlyArray<Id>>,
-  distanceTo: (voter: Id) => Distance | undefined,
+  distanceTo: (voter: Id) => Distance,
 ): number => {
   const roundTripTo = (voter: Id): number => {
-    const { leastMs, confirmations } = distanceTo(voter) ?? unknownDistance
-    return leastMs >= longRoundTripMs && confirmations >= neededConfirmations ? leastMs : 0
+    const distance = distanceTo(voter)
+    return isNear(distance) || distance.confirmations < neededConfirmations ? 0 : distance.leastMs
   }
   // `quorumValue` gives the highest value that a majority reaches, and here the lowest is wanted.
   const toMajority = -quorumValue(voterSets, (voter) => -roundTripTo(voter))

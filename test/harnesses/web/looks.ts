@@ -7,7 +7,7 @@ import type { Locator, Page } from 'playwright-core'
 import type { Check } from './site.js'
 
 /** The most that a page may load, compressed. It is set a little above the largest page. */
-const maxBytes = 211_000
+const maxBytes = 212_000
 
 /** The most that may move by itself, as browsers measure it. */
 const maxShift = 0.01

@@ -57,6 +57,7 @@ const waited: ClockEvent = { _tag: 'Waited' }
 it.each<[string, ReadonlyArray<Timed>, number, boolean]>([
   ['before its second timer', [first, [waited, 1]], 5, false],
   ['after two timers that were on time', [first, [waited, 3], [waited, 12]], 500, true],
+  ['but not to a near server', [first, [waited, 1], [answered(n2, 0, 1), 2], [waited, 10]], 500, false],
   ['after a late first timer', [first, [waited, 10]], 500, false],
   ['after a late second timer', [first, [waited, 1], [waited, 13]], 500, false],
   ['while its next timer is not late', [first, [waited, 1], [waited, 10], [traffic, 100]], 103, true],

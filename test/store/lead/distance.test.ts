@@ -29,6 +29,6 @@ it.each([
   ['a follower beside a far leader', 'c', { b: 1, c: 80 }, 80],
   ['a leader of five with one near follower', 'a', { b: 1, c: 40, d: 40, e: 80 }, 40],
 ])('the round trip of %s', (_, leader, others: Record<string, number>, expected) => {
-  const distanceTo = (id: string) => (id in others ? after(Array<number>(4).fill(others[id]!)) : undefined)
+  const distanceTo = (id: string) => (id in others ? after(Array<number>(4).fill(others[id]!)) : unknownDistance)
   expect(longRoundTripTo(leader, [['a', ...Object.keys(others)]], distanceTo)).toBe(expected)
 })
