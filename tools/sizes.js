@@ -6,7 +6,7 @@ export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 83_100 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 25_300 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 36_900 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 44_500 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 44_000 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 41_800 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 183_000 },
 ]

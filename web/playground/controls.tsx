@@ -27,7 +27,7 @@ export const Controls = ({ session, isRunning, speed, onRun, onStep, onGoTo, onS
       <button type="button" disabled={session.isOver} onClick={onStep}>
         Step
       </button>
-      {/* Preact sets a value that is no string at each frame, which resets an open list. */}
+      {/* If the value is not a string, Preact sets it at each frame, which resets an open list. */}
       <select aria-label="Speed" value={String(speed)} onChange={(event) => onSpeed(Number(event.currentTarget.value) as Speed)}>
         {speeds.map((speed) => (
           <option key={speed} value={String(speed)}>

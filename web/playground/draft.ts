@@ -10,7 +10,7 @@ const storedName = 'rxraft-marbles'
 /** The address changes when no key has come for this long, because browsers refuse many changes in a row. */
 const restMs = 400
 
-/** True while the address is that of the editor. */
+/** True while the address names the editor. */
 export const isAtEditor = (): boolean => /^#marbles(=|$)/.test(location.hash)
 
 /** The part of a link after its `#`; null if the text is too long for a link. */

@@ -79,7 +79,7 @@ export const scenariosInTest = (text: string): ReadonlyArray<Scenario> => {
   const isRow = (line: string): boolean => !isFile || depthOf(line) >= rowDepth || /^\s*[^#\s][^.]*?[^.\s] {2,}\S/.test(line)
   const file = lines.map((line) => (isRow(line) ? indent : '') + line.trim()).join('\n')
   if (isFile) return scenariosIn(file)
-  // The added heading is no line of the text.
+  // The added heading does not count as a line of the text.
   return scenariosIn(`# Rows\n${file}`).map((scenario) => ({
     ...scenario,
     title: '',

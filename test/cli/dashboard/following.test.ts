@@ -16,7 +16,7 @@ it('follows the commands after a second, also if a replica is frozen before its 
   const cluster = { replicas: [], sockets: { ...plainSockets, connect }, name: undefined, patience: new Patience(undefined, 2) }
   const status = { role: 'Follower', reason: null, isScan: true }
   const members = ['n1', 'n2'].map((id) => ({ id, address: { host: id, port: 1 }, status }))
-  const survey$ = new BehaviorSubject<Survey>(Object.assign(Object.create(null), { at: 0, cluster, members }))
+  const survey$ = new BehaviorSubject({ at: 0, cluster, members } as unknown as Survey)
   const subscription = following(new Feed(false), survey$).subscribe()
   await jest.advanceTimersByTimeAsync(999)
   const recalls = connect.mock.calls.length

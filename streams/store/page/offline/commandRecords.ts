@@ -38,7 +38,7 @@ export class CommandRecords {
     return this.has(command) && this.stored.get(command) !== this.wanted.get(command)
   }
 
-  /** Notes the time of a dispatch. It is never before that of a pending command, even if the clock was set back. */
+  /** Notes the time of a dispatch. No pending command has a later time, even if the clock was set back. */
   stamp(command: PendingCommand, now: number): void {
     this.latest = Math.max(this.latest, now)
     this.times.set(command, this.latest)

@@ -335,7 +335,7 @@ export class TabJournal implements PageJournal {
     }
   }
 
-  /** The outbox keeps the order in which it gets batches, so it gets those of all closed tabs together. */
+  /** The outbox keeps the order in which it gets batches, so it gets the batches of all closed tabs at once. */
   private restore(taken: ReadonlyArray<RestoredCommands<PendingCommand>>): void {
     const timeOf = ({ commands }: Batch<PendingCommand>): number => this.commands.timeOf(commands[0]!)
     const batches = taken.flatMap(({ batches }) => batches).sort((a, b) => timeOf(a) - timeOf(b))
