@@ -14,8 +14,8 @@ import {
 } from './outbox.js'
 
 /*
- * Where the round trip is long, a server *sends ahead*: further batches leave before the first one is answered. The
- * log takes each of them only after the one before it. The batches in flight are the server's *window*.
+ * A server *sends ahead* if the round trip is long: further batches leave before the first one is answered. The log
+ * takes each of them only after the one before it. The batches in flight are the server's *window*.
  */
 
 type Next<C> = Transition<OutboxState<C>, OutboxEffect<C>>

@@ -11,9 +11,9 @@ const maxWaitMs = 15_000
 
 /** The times at which commands were dispatched. */
 interface Times {
-  /** That of the oldest pending command of this tab. It changes when the tab takes the commands of a closed one. */
+  /** The time of this tab's oldest pending command. It changes when the tab takes the commands of a closed one. */
   readonly oldest: () => number
-  /** Those of the batch. Null if a server may have it, because it must then stay as it is. */
+  /** The times of the batch's commands. Null if a server may have the batch, which must then stay as it is. */
   readonly batch: ReadonlyArray<number> | null
 }
 
