@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { distinctUntilChanged, ignoreElements, map, merge, NEVER, of, share, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import { parseName } from '../src/store/archive/names.js'
-import type { WriterEvent } from '../src/store/archive/writer.js'
-import { dayMs } from '../src/store/archive/writerState.js'
-import { emptyReplica } from '../src/store/log/replica.js'
-import { failureOf } from '../streams/open/archive/health.js'
-import type { TaskContext } from '../streams/open/archive/tasks.js'
-import { writeArchive } from '../streams/open/archive/writeArchive.js'
-import { memoryFile } from '../test/open/archive/memoryFile.js'
+import { parseName } from '../src/products/store/archive/names.js'
+import type { WriterEvent } from '../src/products/store/archive/writer.js'
+import { dayMs } from '../src/products/store/archive/writerState.js'
+import { emptyReplica } from '../src/products/store/log/replica.js'
+import { failureOf } from '../streams/products/store/archive/health.js'
+import type { TaskContext } from '../streams/products/store/archive/tasks.js'
+import { writeArchive } from '../streams/products/store/archive/writeArchive.js'
+import { memoryFile } from '../test/products/store/archive/memoryFile.js'
 
 /*
  * The writers of an archive, with an `everyMs` of eight frames. An upload takes two frames, and a listing none.

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { AsyncSubject, BehaviorSubject, defer, delay, ignoreElements, noop, of, Subject, tap, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import { closing } from '../streams/raft/server/calls/closing.js'
-import { noHolding } from '../streams/raft/server/lead/holding.js'
-import { Conditions } from '../streams/raft/server/life/conditions.js'
-import { LeaderWork } from '../streams/raft/server/life/leaderWork.js'
-import { type StoreClosing, storeClosing } from '../streams/store/closing.js'
-import { Runs } from '../streams/store/jobs/runs.js'
+import { closing } from '../streams/server/calls/closing.js'
+import { noHolding } from '../streams/server/lead/holding.js'
+import { Conditions } from '../streams/server/life/conditions.js'
+import { LeaderWork } from '../streams/server/life/leaderWork.js'
+import { type StoreClosing, storeClosing } from '../streams/products/store/closing.js'
+import { Runs } from '../streams/products/store/jobs/runs.js'
 import { follower, leader } from '../test/raft/servers.js'
 
 /* `close()` is called in frame 1. Each letter is the beginning of a stage, and the stages themselves are stand-ins. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { NEVER, Subject } from 'rxjs'
 import type { Effect } from '../src/raft/effect.js'
-import { electionTimer } from '../streams/raft/sinks/electionTimer.js'
+import { electionTimer } from '../streams/sinks/electionTimer.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
 
 const arm = (generation: number): Effect => ({ _tag: 'ArmElectionTimer', generation })

@@ -6,7 +6,7 @@ import { type Condition, ranks } from '../src/raft/conditions.js'
 import type { NodeId } from '../src/raft/ids.js'
 import type { Server } from '../src/raft/state/server.js'
 import { fit, type Fitness } from '../src/raft/successors.js'
-import { handingOver } from '../streams/raft/server/lead/handingOver.js'
+import { handingOver } from '../streams/server/lead/handingOver.js'
 import {
   after,
   appendEntries,

@@ -8,7 +8,7 @@ const read = (path: string): string => readFileSync(at(path), 'utf8')
 const rowsIn = (source: string): ReadonlyArray<string> =>
   [...source.matchAll(/^ \* {3}(?:\w[\w$ ]*?)? {2,}([-\p{L}\d()^!|#]*--[-\p{L}\d()^!|#]*)(?: {2,}.*)?$/gmu)].map(([, row]) => row!)
 
-const drawn = ['streams/raft/loop', 'streams/raft/sinks', 'streams/raft/network', 'streams/raft/storage']
+const drawn = ['streams/loop', 'streams/sinks', 'streams/network', 'streams/storage']
   .flatMap((room) => readdirSync(at(room)).map((file) => ({ path: `${room}/${file}`, file })))
   .filter(({ file }) => file.endsWith('.ts'))
   .map(({ path, file }) => ({ operator: file.replace('.ts', ''), rows: rowsIn(read(path)) }))

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, of, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import type { AppliedState, InflightEntry, ReceivedBatch } from '../src/store/lead/inflight.js'
-import { maxBudget } from '../src/store/changes/footprint.js'
-import { maxQueuedBytes } from '../src/store/lead/step.js'
-import { lead } from '../streams/store/lead/lead.js'
+import type { AppliedState, InflightEntry, ReceivedBatch } from '../src/products/store/lead/inflight.js'
+import { maxBudget } from '../src/products/store/changes/footprint.js'
+import { maxQueuedBytes } from '../src/products/store/lead/step.js'
+import { lead } from '../streams/products/store/lead/lead.js'
 
 /*
  * The leader of a store. Each letter is a batch, and a state is named by the last batch in it: `0` has none.

@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { map, type Observable, Subject, switchMap, timer } from 'rxjs'
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
 import { z } from 'zod'
-import type { Ask } from '../src/store/page/messages.js'
-import { parseQueryKey, queryKey, refuseQuery } from '../src/store/query/results.js'
+import type { Ask } from '../src/products/store/page/messages.js'
+import { parseQueryKey, queryKey, refuseQuery } from '../src/products/store/query/results.js'
 import { connectStore, type PageSocket, query, type QueryResult, remoteQueries, slice, type StateOf, table } from '../streams/store.js'
 
 /*

@@ -4,7 +4,7 @@ import type { Effect } from '../src/raft/effect.js'
 import type { RaftEvent } from '../src/raft/event.js'
 import { logIndex } from '../src/raft/ids.js'
 import type { Server } from '../src/raft/state/server.js'
-import { reads } from '../streams/raft/sinks/reads.js'
+import { reads } from '../streams/sinks/reads.js'
 import { marblesWith } from '../streams/testing.js'
 import { newServer } from './servers.js'
 

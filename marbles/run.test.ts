@@ -6,7 +6,7 @@ import type { RaftEvent } from '../src/raft/event.js'
 import { term } from '../src/raft/ids.js'
 import { printEffect } from '../src/raft/print.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
-import { run } from '../streams/raft/loop/run.js'
+import { run } from '../streams/loop/run.js'
 import { marblesWith } from '../streams/testing.js'
 import { after, heartbeatDue, newServer, persistedEvent, started, timedOut } from './servers.js'
 

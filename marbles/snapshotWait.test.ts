@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { logIndex } from '../src/raft/ids.js'
 import type { Server } from '../src/raft/state/server.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
-import { SnapshotWait } from '../streams/raft/sinks/snapshotWait.js'
+import { SnapshotWait } from '../streams/sinks/snapshotWait.js'
 
 const server = { log: { base: { index: 0 } } } as Server
 

@@ -3,6 +3,6 @@
  *
  * @module rxraft/etcd
  */
-export { type EtcdListening, kvEtcd } from './api/etcd/kvEtcd.js'
-export { shardEtcd, type ShardEtcdOptions } from './api/etcd/shardEtcd.js'
-export type { KvEtcdOptions, KvEtcdTuning } from './api/etcd/options.js'
+export { type EtcdListening, kvEtcd } from './products/kv/etcd/kvEtcd.js'
+export { shardEtcd, type ShardEtcdOptions } from './products/kv/etcd/shardEtcd.js'
+export type { KvEtcdOptions, KvEtcdTuning } from './products/kv/etcd/options.js'

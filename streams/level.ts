@@ -3,4 +3,4 @@
  *
  * @module rxraft/level
  */
-export { levelStorage } from './raft/storage/level/levelStorage.js'
+export { levelStorage } from './storage/level/levelStorage.js'

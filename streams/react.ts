@@ -4,5 +4,5 @@
  *
  * @module rxraft/react
  */
-export { useInfiniteQuery, useQuery, useSelect } from './react/hooks.js'
-export type { UseQueryOptions } from './react/useResult.js'
+export { useInfiniteQuery, useQuery, useSelect } from './products/store/react/hooks.js'
+export type { UseQueryOptions } from './products/store/react/useResult.js'

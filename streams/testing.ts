@@ -4,10 +4,10 @@
  *
  * @module rxraft/testing
  */
-export type { SimulatedApp, SimulatedRelease, SimulatedServe, SimulatedUser } from './testing/app/application.js'
-export type { Authenticated } from './store/serve/user.js'
-export type { PlannedStoreFault, SimulateStoreOptions, StoreFaultName } from './testing/app/options.js'
-export { type SimulatedStore, SimulationError, type StoreRule } from './testing/app/result.js'
-export { simulateStore } from './testing/app/simulateStore.js'
+export type { SimulatedApp, SimulatedRelease, SimulatedServe, SimulatedUser } from './products/store/simulate/application.js'
+export type { Authenticated } from './products/store/serve/user.js'
+export type { PlannedStoreFault, SimulateStoreOptions, StoreFaultName } from './products/store/simulate/options.js'
+export { type SimulatedStore, SimulationError, type StoreRule } from './products/store/simulate/result.js'
+export { simulateStore } from './products/store/simulate/simulateStore.js'
 export { marblesAsync, searchMarblesAsync } from './testing/scenario/awaitedMarbles.js'
 export * from './testingInBrowsers.js'

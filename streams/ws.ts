@@ -4,8 +4,8 @@
  *
  * @module rxraft/ws
  */
-export type { Authenticated, PartOf, ServeStoreOptions, ServeStoreTuning, User, UserOf } from './store/serve/options.js'
-export { serveStore, type StoreListening } from './store/serve/serveStore.js'
-export { type LookupValue, where } from '../src/store/query/where.js'
-export type { WebSocketNetworkOptions, WebSocketUrls } from './raft/network/ws/options.js'
-export { webSocketNetwork } from './raft/network/ws/webSocketNetwork.js'
+export type { Authenticated, PartOf, ServeStoreOptions, ServeStoreTuning, User, UserOf } from './products/store/serve/options.js'
+export { serveStore, type StoreListening } from './products/store/serve/serveStore.js'
+export { type LookupValue, where } from '../src/products/store/query/where.js'
+export type { WebSocketNetworkOptions, WebSocketUrls } from './network/ws/options.js'
+export { webSocketNetwork } from './network/ws/webSocketNetwork.js'

@@ -2,7 +2,7 @@ import { filter, type Observable } from 'rxjs'
 import { logIndex } from '../src/raft/ids.js'
 import { present } from '../streams/base/rx/present.js'
 import { type Raft, utf8 } from '../streams/index.js'
-import type { Given } from '../streams/raft/server/changes/applyCh.js'
+import type { Given } from '../streams/server/changes/applyCh.js'
 
 type Server<C> = { readonly apply$: Observable<Given<C>> }
 

@@ -1,6 +1,6 @@
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
-import { memoryNetwork } from '../streams/raft/network/memory/memoryNetwork.js'
-import type { MemoryNetworkOptions } from '../streams/raft/network/memory/options.js'
+import { memoryNetwork } from '../streams/network/memory/memoryNetwork.js'
+import type { MemoryNetworkOptions } from '../streams/network/memory/options.js'
 
 /** Mulberry32: the same seed gives the same numbers. */
 export const seededRandom = (seed: number) => (): number => {

@@ -26,8 +26,7 @@ const otherMirrors = {
   '.ci/': 'test/tools',
   '.github/': 'test/tools',
   'bin/': 'test/cli',
-  'streams/react/': 'test/store/query',
-  'src/scan/': 'test/raft/scan',
+  'streams/products/store/react/': 'test/products/store/query',
   'README.md': 'test/docs',
   'docs/': 'test/examples',
 }

@@ -53,26 +53,33 @@ const importRules = [
   imports(['test', 'marbles', 'bench']),
   restricted(['examples'], endingTs),
   imports(['src'], onlyPackages(...pure), noDrafts),
-  imports(['src/raft/immerStep.ts', 'src/store/reduce/rootReducer.ts'], onlyPackages(...pure)),
+  imports(['src/raft/immerStep.ts', 'src/products/store/reduce/rootReducer.ts'], onlyPackages(...pure)),
   imports(['streams'], onlyPackages(...reactive), noSchedulers),
   // Node's modules are used only where bytes leave the process.
   imports(
-    ['streams/base/{http,net,tls}', 'streams/base/text/file.ts', 'streams/raft/{network,storage}', 'streams/{kv,open,api,recorder}'],
+    [
+      'streams/base/{http,net,tls}',
+      'streams/base/text/file.ts',
+      'streams/{network,storage,replica}',
+      'streams/products/kv',
+      'streams/products/store/{open,archive,restart,monitor}',
+    ],
     onlyPackages(...node),
     noSchedulers,
   ),
-  imports(['streams/shards/recovery', 'streams/node.ts'], onlyPackages(...node), noSchedulers),
-  imports(['streams/open/archive/s3Sink.ts'], onlyPackages(...node, 'aws4fetch'), noSchedulers),
-  imports(['streams/kv/gateway'], onlyPackages(...reactive), noSchedulers), // It speaks no protocol.
-  imports(['streams/kv/client/http'], onlyPackages(...node, 'rxjs/fetch'), noSchedulers),
-  imports(['streams/kv/disk'], onlyPackages(...node, 'lmdb', 'sorted-btree/extended/index.js'), noSchedulers),
-  imports(['streams/raft/storage/level'], onlyPackages(...node, 'classic-level'), noSchedulers),
-  imports(['streams/api/etcd/protobuf.ts'], onlyPackages(...node, '@bufbuild/protobuf/wire'), noSchedulers),
-  imports(['streams/store/serve', 'streams/raft/network/ws'], onlyPackages(...node, 'ws'), noSchedulers),
-  imports(['streams/react'], onlyPackages('react')),
+  imports(['streams/replica/{autopilot,tabs}', 'streams/products/kv/shards'], onlyPackages(...reactive), noSchedulers),
+  imports(['streams/products/kv/shards/recovery', 'streams/node.ts'], onlyPackages(...node), noSchedulers),
+  imports(['streams/products/store/archive/s3Sink.ts'], onlyPackages(...node, 'aws4fetch'), noSchedulers),
+  imports(['streams/products/kv/gateway'], onlyPackages(...reactive), noSchedulers), // It speaks no protocol.
+  imports(['streams/products/kv/client/http'], onlyPackages(...node, 'rxjs/fetch'), noSchedulers),
+  imports(['streams/products/kv/disk'], onlyPackages(...node, 'lmdb', 'sorted-btree/extended/index.js'), noSchedulers),
+  imports(['streams/storage/level'], onlyPackages(...node, 'classic-level'), noSchedulers),
+  imports(['streams/products/kv/etcd/protobuf.ts'], onlyPackages(...node, '@bufbuild/protobuf/wire'), noSchedulers),
+  imports(['streams/products/store/serve', 'streams/network/ws'], onlyPackages(...node, 'ws'), noSchedulers),
+  imports(['streams/products/store/react'], onlyPackages('react')),
   imports(['streams/base/time'], onlyPackages(...reactive)),
-  imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
-  imports(['streams/testing/app'], onlyPackages(...node, 'ws')),
+  imports(['streams/testing', 'streams/products/{kv/simulate,store/testing}'], onlyPackages(...reactive, 'rxjs/testing')),
+  imports(['streams/testing/runtime', 'streams/products/store/simulate'], onlyPackages(...node, 'ws')),
   imports(['cli'], onlyPackages(...node, 'commander', 'cross-spawn', 'selfsigned', 'jsonc-parser'), noSchedulers),
   imports(['web'], onlyPackages(...reactive, 'preact', 'preact/hooks')),
 ]
@@ -121,10 +128,10 @@ const syntaxRules = [
   syntax(['src'], ...published, ...purity, noPlatform, noWeakRef),
   syntax(['src/platform.ts'], ...published, ...purity, noWeakRef),
   // It decides only which of two equal, frozen rows a reader gets.
-  syntax(['src/store/table/identity.ts'], ...published, ...purity, noPlatform),
+  syntax(['src/products/store/table/identity.ts'], ...published, ...purity, noPlatform),
   syntax(['streams'], ...published, ...noClock, noConsole, noExit),
   syntax(['streams/base/time/clock.ts'], ...published, noConsole, noExit),
-  syntax(['streams/testing/app/runtime'], ...published, noExit), // It replaces the clocks and the console.
+  syntax(['streams/testing/runtime'], ...published, noExit), // It replaces the clocks and the console.
   syntax(['streams/base/warn.ts'], ...published, ...noClock, noExit),
 ]
 

@@ -1,4 +1,4 @@
-/* Becomes dist/lmdb/index.cjs. It is no part of the API: streams/kv/disk/engine.ts is its only user. */
+/* Becomes dist/lmdb/index.cjs. It is no part of the API: streams/products/kv/disk/engine.ts is its only user. */
 const { dirname, join } = require('node:path')
 const { version } = require('./package.json')
 

@@ -102,11 +102,11 @@ const eachEntry = (folder, visit) => {
 /** The files whose types a program cannot name. A public name would be a promise to keep their members. */
 const unnamed = [
   // The data structures inside a `kv.Store`.
-  ...['src/kv/past', 'src/kv/base', 'service/persistentTree', 'service/sortedMap', 'service/usedTable', 'service/timeSlices'],
+  ...['src/products/kv/past', 'src/products/kv/base', 'service/persistentTree', 'service/sortedMap', 'service/usedTable', 'src/timeSlices'],
   // The file system and the scheduler that the library's own tests pass in.
   ...['disk/fileSystem', 'simulate/gate'],
   // The compiler names a member of the namespace `kv` only in a file that imports the namespace.
-  'src/kv',
+  'src/products/kv',
 ]
 const isUnnamed = ({ text }) => unnamed.some((file) => new RegExp(`/${file}['"]`).test(text))
 

@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers'
 import * as t from 'io-ts'
 import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
-import { type FileSystem, nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { type FileSystem, nodeFileSystem } from '../../streams/storage/disk/fileSystem.js'
 import { slice, table } from '../../streams/store.js'
 
 /* A replica of a store with slow syncs. It answers three paths of etcd's JSON API, so one client can measure both. */

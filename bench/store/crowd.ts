@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { filter, firstValueFrom, skip, Subject, timeout } from 'rxjs'
 import { WebSocket } from 'ws'
-import { queryKey } from '../../src/store/query/results.js'
+import { queryKey } from '../../src/products/store/query/results.js'
 import { median } from '../measure.js'
 import { table, tell } from '../report.js'
 import { rooms } from './chat.js'

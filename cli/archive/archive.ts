@@ -1,5 +1,5 @@
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { ArchiveError } from '../../src/store/archive/archiveError.js'
+import { ArchiveError } from '../../src/products/store/archive/archiveError.js'
 import type { Command } from '../command.js'
 import { usage } from '../outcome.js'
 import { backup } from './backup.js'

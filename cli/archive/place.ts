@@ -1,17 +1,23 @@
 import { existsSync } from 'node:fs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { ArchiveError } from '../../src/store/archive/archiveError.js'
-import type { ArchiveHistory, ArchiveRange } from '../../src/store/archive/ranges.js'
+import { ArchiveError } from '../../src/products/store/archive/archiveError.js'
+import type { ArchiveHistory, ArchiveRange } from '../../src/products/store/archive/ranges.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { realClock } from '../../streams/base/time/clock.js'
-import { listInParallel, listNewestChains, listObjects, type SinkAccess } from '../../streams/open/archive/access.js'
-import { blockingDirectorySink } from '../../streams/open/archive/directorySink.js'
-import { parsePosition } from '../../streams/open/archive/moments.js'
-import { type Archive, archiveOf, chooseInventory, noArchive, summarizeHistories } from '../../streams/open/archive/openArchive.js'
-import { isArchiveFault } from '../../streams/open/archive/reader.js'
-import { s3Sink } from '../../streams/open/archive/s3Sink.js'
-import type { ArchiveSink } from '../../streams/open/archive/sink.js'
-import { messageOf } from '../../streams/raft/storage/disk/errors.js'
+import { listInParallel, listNewestChains, listObjects, type SinkAccess } from '../../streams/products/store/archive/access.js'
+import { blockingDirectorySink } from '../../streams/products/store/archive/directorySink.js'
+import { parsePosition } from '../../streams/products/store/archive/moments.js'
+import {
+  type Archive,
+  archiveOf,
+  chooseInventory,
+  noArchive,
+  summarizeHistories,
+} from '../../streams/products/store/archive/openArchive.js'
+import { isArchiveFault } from '../../streams/products/store/archive/reader.js'
+import { s3Sink } from '../../streams/products/store/archive/s3Sink.js'
+import type { ArchiveSink } from '../../streams/products/store/archive/sink.js'
+import { messageOf } from '../../streams/storage/disk/errors.js'
 import { longWork } from '../client/progress.js'
 import { textOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'

@@ -5,7 +5,7 @@ import { either } from 'fp-ts'
 import { readCredentials } from '../../streams/base/tls/credentialFiles.js'
 import { behindLinks } from '../links.js'
 import { type Certified, certify, type Holder, newAuthority, validUntil } from './certificate.js'
-import { rename } from '../../streams/raft/storage/disk/rename.js'
+import { rename } from '../../streams/storage/disk/rename.js'
 
 const dayMs = 86_400_000
 /** Clocks differ a little, so that a new certificate must be valid on all machines. */

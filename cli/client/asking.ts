@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { defer, firstValueFrom, map, race, timer } from 'rxjs'
-import { Problem } from '../../streams/kv/json/problem.js'
+import { Problem } from '../../streams/products/kv/json/problem.js'
 import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { begin, type ExchangeRequest } from '../../streams/base/http/exchange.js'
 import type { Settings } from '../config/settings.js'

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import type { Shards } from '../../streams/kv/json/shards.js'
+import type { Shards } from '../../streams/products/kv/json/shards.js'
 import type { Settings } from '../config/settings.js'
 import { done, type Outcome } from '../outcome.js'
 import { listed } from '../view/directory.js'

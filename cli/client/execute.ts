@@ -1,7 +1,7 @@
 import { lastValueFrom, map } from 'rxjs'
-import type { KvAnswer, KvCommand } from '../../src/kv/index.js'
+import type { KvAnswer, KvCommand } from '../../src/products/kv/index.js'
 import type { Client, KvReadOptions } from '../../streams/kv.js'
-import { type Answer, answerIn, expecting } from '../../streams/kv/client/asking.js'
+import { type Answer, answerIn, expecting } from '../../streams/products/kv/client/asking.js'
 
 /** Executes a command that has no method of its own. Rejects with a `ClientError`, as the methods do. */
 export const execute = <Tag extends KvAnswer['_tag']>(

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { bytesOfKey, type Key } from '../../src/service/key.js'
-import type { KeyValue } from '../../src/kv/keyValue.js'
+import { bytesOfKey, type Key } from '../../src/products/service/key.js'
+import type { KeyValue } from '../../src/products/kv/keyValue.js'
 import type { KvEntry } from '../../streams/kv.js'
 import { type Line, UnfitLine } from './lineReader.js'
 

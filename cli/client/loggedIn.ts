@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type * as t from 'io-ts'
 import { text } from 'node:stream/consumers'
-import { Token } from '../../streams/kv/json/userAnswers.js'
+import { Token } from '../../streams/products/kv/json/userAnswers.js'
 import { readText } from '../../streams/base/text/file.js'
 import type { CommandCall } from '../command.js'
 import { done, type Outcome, usage } from '../outcome.js'

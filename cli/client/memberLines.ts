@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import type { ShardStep } from '../../src/shards/steps.js'
+import type { ShardStep } from '../../src/products/kv/shards/steps.js'
 import { inUrl } from '../config/peer.js'
 import type { Details } from '../outcome.js'
 import { stepText } from '../view/stepText.js'

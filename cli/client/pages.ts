@@ -1,7 +1,7 @@
-import { key, keyOfBytes, type KeyValue, revision as asRevision, withPrefix } from '../../src/kv/index.js'
+import { key, keyOfBytes, type KeyValue, revision as asRevision, withPrefix } from '../../src/products/kv/index.js'
 import type { Client, KvReadOptions, RangeOptions } from '../../streams/kv.js'
-import { revisionOfPages } from '../../streams/kv/client/asking.js'
-import { rangeCommand } from '../../streams/kv/rangeOptions.js'
+import { revisionOfPages } from '../../streams/products/kv/client/asking.js'
+import { rangeCommand } from '../../streams/products/kv/rangeOptions.js'
 import { execute } from './execute.js'
 
 export interface Listing {

@@ -1,5 +1,5 @@
-import type { OnChecked } from '../../streams/kv/disk/checkFile.js'
-import { progressTo } from '../../streams/kv/disk/progress.js'
+import type { OnChecked } from '../../streams/products/kv/disk/checkFile.js'
+import { progressTo } from '../../streams/products/kv/disk/progress.js'
 import type { Io } from '../io.js'
 import { bar, count, counted, duration } from '../view/format.js'
 

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { RangeOptions } from '../../streams/kv.js'
-import { bounds, sortables } from '../../streams/kv/rangeOptions.js'
+import { bounds, sortables } from '../../streams/products/kv/rangeOptions.js'
 import type { CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
 import { flagOf, wholeOption } from './values.js'

@@ -1,15 +1,15 @@
 import { existsSync, fstatSync, type Stats } from 'node:fs'
 import { open, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { inFile, type LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
-import { randomHex } from '../../streams/raft/storage/disk/randomHex.js'
-import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
+import { inFile, type LargeBytes } from '../../streams/storage/disk/largeBytes.js'
+import { randomHex } from '../../streams/storage/disk/randomHex.js'
+import { syncDirectory } from '../../streams/storage/disk/sync.js'
 import type { Command, CommandCall } from '../command.js'
 import { behindLinks } from '../links.js'
 import { type Details, done, type Outcome, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { messageOf } from './backupFile.js'
-import { rename } from '../../streams/raft/storage/disk/rename.js'
+import { rename } from '../../streams/storage/disk/rename.js'
 
 /** The time limit for all of a large group. */
 export const backupMs = 3_600_000

@@ -1,6 +1,6 @@
 import type * as t from 'io-ts'
 import { text } from 'node:stream/consumers'
-import { AuthChanged, type Permission } from '../../streams/kv/json/userAnswers.js'
+import { AuthChanged, type Permission } from '../../streams/products/kv/json/userAnswers.js'
 import type { CommandCall } from '../command.js'
 import { done, type Json, type Outcome } from '../outcome.js'
 import { asking, failed } from './asking.js'

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { LeaseId } from '../../src/kv/ids.js'
+import { LeaseId } from '../../src/products/kv/ids.js'
 import type { KvItem } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
 import { type Details, type Outcome, usage } from '../outcome.js'

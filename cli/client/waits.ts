@@ -1,4 +1,4 @@
-import type { ShardStep } from '../../src/shards/steps.js'
+import type { ShardStep } from '../../src/products/kv/shards/steps.js'
 import type { Outcome } from '../outcome.js'
 import { stepText } from '../view/stepText.js'
 

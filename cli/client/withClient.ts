@@ -1,5 +1,5 @@
 import { type Client, ClientError, type ClientFailure, createClient } from '../../streams/kv.js'
-import { groupEndpoint, transportTo } from '../../streams/kv/transport.js'
+import { groupEndpoint, transportTo } from '../../streams/products/kv/transport.js'
 import { httpTransport } from '../../streams/node.js'
 import { endpointOf, localPeers } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'

@@ -1,4 +1,4 @@
-import { AuthStatus } from '../../streams/kv/json/userAnswers.js'
+import { AuthStatus } from '../../streams/products/kv/json/userAnswers.js'
 import { unknownAction } from '../client/actions.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command } from '../command.js'

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { revision as asRevision } from '../../src/kv/index.js'
+import { revision as asRevision } from '../../src/products/kv/index.js'
 import type { Client } from '../../streams/kv.js'
 import { groupsAt, inEachGroup } from '../client/eachGroup.js'
 import { execute } from '../client/execute.js'

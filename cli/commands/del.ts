@@ -1,4 +1,4 @@
-import { keyOfBytes, withPrefix } from '../../src/kv/index.js'
+import { keyOfBytes, withPrefix } from '../../src/products/kv/index.js'
 import { execute } from '../client/execute.js'
 import { deletedLine } from '../client/values.js'
 import { withClient } from '../client/withClient.js'

@@ -7,7 +7,7 @@ import type { CommandCall, Command } from '../command.js'
 import { type Details, done, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import type { Client } from '../../streams/kv.js'
-import { itemOf } from '../../streams/kv/client/items.js'
+import { itemOf } from '../../streams/products/kv/client/items.js'
 import { printable } from '../../streams/base/text/printable.js'
 
 /** `rxraft get KEY` and `rxraft get --prefix KEY`. */

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import type { KvLimits } from '../../src/kv/index.js'
+import type { KvLimits } from '../../src/products/kv/index.js'
 import { inEachGroup } from '../client/eachGroup.js'
 import { execute } from '../client/execute.js'
 import { wholeOption } from '../client/values.js'

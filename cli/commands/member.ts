@@ -4,7 +4,7 @@ import { changeMembers, listMembers } from '../client/members.js'
 import type { Command, CommandCall } from '../command.js'
 import { asMember, peerNotation, readPeer } from '../config/peer.js'
 import { NodeId } from '../../src/raft/ids.js'
-import type { Membership, MovedServer } from '../../streams/raft/server/contract/membershipRequest.js'
+import type { Membership, MovedServer } from '../../streams/server/contract/membershipRequest.js'
 import { type Outcome, usage } from '../outcome.js'
 
 const actions = ['list', 'add', 'promote', 'demote', 'remove', 'readmit', 'move'] as const

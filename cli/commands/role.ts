@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { Roles } from '../../streams/kv/json/userAnswers.js'
+import { Roles } from '../../streams/products/kv/json/userAnswers.js'
 import { unknownAction } from '../client/actions.js'
 import { changeAuth, permissionText, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { unknownAction } from '../client/actions.js'
 import { newPassword } from '../client/password.js'
-import { Users } from '../../streams/kv/json/userAnswers.js'
+import { Users } from '../../streams/products/kv/json/userAnswers.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'

@@ -1,8 +1,8 @@
 import { either } from 'fp-ts'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
-import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/open/notation.js'
-import { defaultPort } from '../../streams/open/peers.js'
+import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/replica/notation.js'
+import { defaultPort } from '../../streams/replica/peers.js'
 
 /** A server of the cluster and its addresses. */
 export interface Peer {

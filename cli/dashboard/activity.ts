@@ -1,5 +1,5 @@
-import { type Activity, type Interval, scanReducer } from '../../streams/open/admin/dashboard.js'
-import type { Durations } from '../../streams/raft/server/metrics/durations.js'
+import { type Activity, type Interval, scanReducer } from '../../streams/replica/admin/dashboard.js'
+import type { Durations } from '../../streams/server/metrics/durations.js'
 import { growthOf, type Sample, totalOf } from './samples.js'
 import type { Survey } from './survey.js'
 

@@ -1,4 +1,4 @@
-import { type Activity, scanReducer, unknownReducer } from '../../streams/open/admin/dashboard.js'
+import { type Activity, scanReducer, unknownReducer } from '../../streams/replica/admin/dashboard.js'
 import { count, counted, duration } from '../view/format.js'
 import { sum } from './samples.js'
 import type { Surveyed } from './survey.js'

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { maxProblemLength } from '../../src/store/reduce/rootReducer.js'
+import { maxProblemLength } from '../../src/products/store/reduce/rootReducer.js'
 import {
   type FeedItem,
   type FeedPage,
@@ -7,7 +7,7 @@ import {
   type LiveCommand,
   maxShownCommands,
   type Remark,
-} from '../../streams/open/admin/dashboard.js'
+} from '../../streams/replica/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import { decoded } from '../client/memberLines.js'
 import { Line } from '../replicas/follow.js'

@@ -1,5 +1,5 @@
 import { addressText } from '../../src/raft/state/address.js'
-import type { Figures, LastThrow, Overview } from '../../streams/open/admin/dashboard.js'
+import type { Figures, LastThrow, Overview } from '../../streams/replica/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
 import { ownConditions } from '../replicas/conditionNotes.js'
 import { newestFirst, unlocatedAmong } from '../replicas/status.js'

@@ -1,7 +1,7 @@
 import * as t from 'io-ts'
 import { formerKey, withPlainKeys } from '../../src/escapedKeys.js'
 import { printable } from '../../streams/base/text/printable.js'
-import type { Branch, Fields, Leaf, Path, Rows, TableSummary } from '../../streams/open/admin/dashboard.js'
+import type { Branch, Fields, Leaf, Path, Rows, TableSummary } from '../../streams/replica/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import { counted } from '../view/format.js'
 

@@ -1,6 +1,6 @@
 import { type HttpAnswer, json, problem, soon } from '../../streams/base/http/answer.js'
-import type { Part, Path, Rows } from '../../streams/open/admin/dashboard.js'
-import { type Range, type RequestOf, Shown } from '../../streams/open/admin/protocol.js'
+import type { Part, Path, Rows } from '../../streams/replica/admin/dashboard.js'
+import { type Range, type RequestOf, Shown } from '../../streams/replica/admin/protocol.js'
 import { done, type Outcome, refused } from '../outcome.js'
 import { askOne } from '../replicas/ask.js'
 import type { Cluster } from '../replicas/cluster.js'

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { Observable, takeWhile } from 'rxjs'
-import type { SearchEvent } from '../../streams/open/admin/dashboard.js'
+import type { SearchEvent } from '../../streams/replica/admin/dashboard.js'
 import type { Io } from '../io.js'
 import type { Search } from './history.js'
 

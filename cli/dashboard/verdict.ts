@@ -1,6 +1,6 @@
 import { meaningOf, ranks } from '../../src/raft/conditions.js'
-import type { Figures, Verdict } from '../../streams/open/admin/dashboard.js'
-import type { Status } from '../../streams/open/admin/protocol.js'
+import type { Figures, Verdict } from '../../streams/replica/admin/dashboard.js'
+import type { Status } from '../../streams/replica/admin/protocol.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
 import { causeNotes, consequenceNotes } from '../replicas/conditionNotes.js'
 import { newestFirst, unlocatedNotes } from '../replicas/status.js'

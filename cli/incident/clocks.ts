@@ -1,5 +1,5 @@
 import type { Message } from '../../src/raft/messages.js'
-import type { Inspection } from '../../streams/raft/loop/run.js'
+import type { Inspection } from '../../streams/loop/run.js'
 import type { Part } from './rings.js'
 
 /*

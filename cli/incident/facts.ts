@@ -1,5 +1,5 @@
 import { leaderOf } from '../../src/raft/state/server.js'
-import type { Inspection } from '../../streams/raft/loop/run.js'
+import type { Inspection } from '../../streams/loop/run.js'
 
 /** What the steps of one server say about an incident. Times are those of its clock. */
 export type Fact =

@@ -1,5 +1,5 @@
 import { lookEveryMs } from '../../streams/base/time/loopWatch.js'
-import type { Stall } from '../../streams/recorder/eventLoop.js'
+import type { Stall } from '../../streams/replica/recorder/eventLoop.js'
 import { type Fact, slowMs } from './facts.js'
 import type { Happened } from './timeline.js'
 import { printable } from '../../streams/base/text/printable.js'

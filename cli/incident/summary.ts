@@ -1,6 +1,6 @@
 import { membersOf } from '../../src/raft/state/configuration.js'
-import type { Inspection } from '../../streams/raft/loop/run.js'
-import { repeat } from '../../streams/recorder/recorded.js'
+import type { Inspection } from '../../streams/loop/run.js'
+import { repeat } from '../../streams/replica/recorder/recorded.js'
 import { Clocks, runOf } from './clocks.js'
 import { type Fact, factsIn } from './facts.js'
 import { followsOn } from './pauses.js'

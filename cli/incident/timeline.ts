@@ -1,4 +1,4 @@
-import { mapGroup } from '../../src/shards/map.js'
+import { mapGroup } from '../../src/products/kv/shards/map.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { listed } from '../view/directory.js'
 import type { Fact } from './facts.js'

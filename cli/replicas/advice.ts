@@ -1,6 +1,6 @@
 import { anchorsAmong } from '../../src/raft/autopilot/healing.js'
 import { namesText } from '../../src/raft/autopilot/status.js'
-import type { Status } from '../../streams/open/admin/protocol.js'
+import type { Status } from '../../streams/replica/admin/protocol.js'
 
 /* What the answers of the replicas mean for their operator. Each function takes the answers, with the newest first. */
 

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
-import { maxBackupBytes, tooLarge } from '../../streams/open/backup/format.js'
-import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
+import { maxBackupBytes, tooLarge } from '../../streams/replica/backup/format.js'
+import { inMemory } from '../../streams/storage/disk/largeBytes.js'
 import { backupCommand, backupMs } from '../client/savingBackup.js'
 import { refusedBy } from '../commandError.js'
 import { done, type Outcome } from '../outcome.js'

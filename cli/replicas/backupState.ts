@@ -1,12 +1,12 @@
 import { either } from 'fp-ts'
 import { isOfScan } from '../../src/dataKind.js'
 import { type NeededCode, storedStateOf } from '../../src/scan/storedState.js'
-import { atOnce } from '../../src/service/timeSlices.js'
-import { CannotApply } from '../../src/store/format/cannotApply.js'
-import { type Notation, scanNotation, storeNotation } from '../../streams/open/admin/notations.js'
-import type { StateAt } from '../../streams/open/admin/showState.js'
-import { type Backup, BackupError, summaryOf } from '../../streams/open/backup/format.js'
-import { parseSnapshot } from '../../streams/store/log/snapshots.js'
+import { atOnce } from '../../src/timeSlices.js'
+import { CannotApply } from '../../src/products/store/format/cannotApply.js'
+import { type Notation, scanNotation, storeNotation } from '../../streams/replica/admin/notations.js'
+import type { StateAt } from '../../streams/replica/admin/showState.js'
+import { type Backup, BackupError, summaryOf } from '../../streams/replica/backup/format.js'
+import { parseSnapshot } from '../../streams/products/store/log/snapshots.js'
 
 export interface BackupState extends StateAt {
   readonly notation: Notation

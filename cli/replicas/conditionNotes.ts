@@ -1,5 +1,5 @@
 import type { ConditionTag } from '../../src/raft/conditions.js'
-import type { Status } from '../../streams/open/admin/protocol.js'
+import type { Status } from '../../streams/replica/admin/protocol.js'
 
 /* One cause often gives several conditions. An operator reads from the top, so the causes must come first. */
 

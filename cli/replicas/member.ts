@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { writtenPeer } from '../../streams/open/notation.js'
+import { writtenPeer } from '../../streams/replica/notation.js'
 import { decoded, Members, Stage, stageText } from '../client/memberLines.js'
 import { changeMs, committed, listed, listMs } from '../client/members.js'
 import { memberCommand } from '../commands/member.js'

@@ -1,5 +1,5 @@
 import { addressText, isSameAddress } from '../../src/raft/state/address.js'
-import { Status } from '../../streams/open/admin/protocol.js'
+import { Status } from '../../streams/replica/admin/protocol.js'
 import { afresh } from '../client/afresh.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { done } from '../outcome.js'

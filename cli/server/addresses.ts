@@ -1,6 +1,6 @@
 import { combineLatest, defer, EMPTY, ignoreElements, type Observable, repeat, switchMap } from 'rxjs'
 import { membersOf } from '../../src/raft/state/configuration.js'
-import type { Raft } from '../../streams/raft/server/contract/raftServer.js'
+import type { Raft } from '../../streams/server/contract/raftServer.js'
 import { asMember, type Peer } from '../config/peer.js'
 
 /** A change may come too early: before the leader has committed an entry, or during another change. */

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import type { CompactionPolicy } from '../../streams/kv/server/housekeeping.js'
+import type { CompactionPolicy } from '../../streams/products/kv/server/housekeeping.js'
 import type { Settings } from '../config/settings.js'
 import { type Outcome, usage } from '../outcome.js'
 

@@ -4,20 +4,14 @@ import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
 import type { Incarnation } from '../../src/raft/ids.js'
-import { makeDirectory } from '../../streams/raft/storage/disk/bootstrap.js'
-import { nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
-import type { Identity } from '../../streams/raft/storage/disk/identity.js'
-import {
-  groupsDirectory,
-  isOfFirstReplica,
-  replicaDirectory,
-  replicasAmong,
-  stateDirectory,
-} from '../../streams/raft/storage/disk/layout.js'
-import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
-import { replicaIn } from '../../streams/raft/storage/replica.js'
+import { makeDirectory } from '../../streams/storage/disk/bootstrap.js'
+import { nodeFileSystem } from '../../streams/storage/disk/fileSystem.js'
+import type { Identity } from '../../streams/storage/disk/identity.js'
+import { groupsDirectory, isOfFirstReplica, replicaDirectory, replicasAmong, stateDirectory } from '../../streams/storage/disk/layout.js'
+import { syncDirectory } from '../../streams/storage/disk/sync.js'
+import { replicaIn } from '../../streams/storage/replica.js'
 import { setAside } from './setAside.js'
-import { rename } from '../../streams/raft/storage/disk/rename.js'
+import { rename } from '../../streams/storage/disk/rename.js'
 
 /** The path of a replica that was moved out of a data directory, and the name of the next one. */
 export interface SetAside {

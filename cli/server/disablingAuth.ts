@@ -1,8 +1,8 @@
 import { defer, filter, map, type Observable, repeat, take } from 'rxjs'
-import { anonymous } from '../../src/kv/command.js'
-import { key } from '../../src/service/key.js'
-import { isAnswer, type KvResult } from '../../src/kv/result.js'
-import type { KvServer } from '../../streams/kv/server/kvServer.js'
+import { anonymous } from '../../src/products/kv/command.js'
+import { key } from '../../src/products/service/key.js'
+import { isAnswer, type KvResult } from '../../src/products/kv/result.js'
+import type { KvServer } from '../../streams/products/kv/server/kvServer.js'
 
 const againMs = 200
 

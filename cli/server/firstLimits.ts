@@ -1,5 +1,5 @@
-import { defaultLimits, type KvLimits, unlimited } from '../../src/kv/index.js'
-import { defaultSnapshots, type SnapshotOptions } from '../../streams/raft/sinks/snapshotPolicy.js'
+import { defaultLimits, type KvLimits, unlimited } from '../../src/products/kv/index.js'
+import { defaultSnapshots, type SnapshotOptions } from '../../streams/sinks/snapshotPolicy.js'
 import { size } from '../view/format.js'
 import type { Memory } from './memory.js'
 

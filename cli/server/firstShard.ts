@@ -1,6 +1,6 @@
 import { catchError, defer, mergeMap, type Observable, of, retry, takeUntil, throwError, timer } from 'rxjs'
-import { refusedByMap } from '../../streams/api/rest/shards.js'
-import type { ShardedServer } from '../../streams/shards/shardedServer.js'
+import { refusedByMap } from '../../streams/products/kv/rest/shards.js'
+import type { ShardedServer } from '../../streams/products/kv/shards/shardedServer.js'
 import { stepText } from '../view/stepText.js'
 
 const retryMs = 1_000

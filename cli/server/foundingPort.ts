@@ -1,12 +1,12 @@
-import { accessOf } from '../../streams/open/admin/access.js'
-import { founding } from '../../streams/open/admin/founding.js'
-import { refused } from '../../streams/open/admin/protocol.js'
-import { serveAdmin } from '../../streams/open/admin/serve.js'
-import { healthOf } from '../../streams/open/health.js'
-import type { TunedReplica } from '../../streams/open/options.js'
-import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
-import type { AdmitAdmin } from '../../streams/raft/network/tcp/options.js'
-import { defaultClock as scheduler } from '../../streams/raft/server/options/options.js'
+import { accessOf } from '../../streams/replica/admin/access.js'
+import { founding } from '../../streams/replica/admin/founding.js'
+import { refused } from '../../streams/replica/admin/protocol.js'
+import { serveAdmin } from '../../streams/replica/admin/serve.js'
+import { healthOf } from '../../streams/replica/health.js'
+import type { TunedReplica } from '../../streams/replica/options.js'
+import type { Autopilot } from '../../streams/replica/autopilot/autopilot.js'
+import type { AdmitAdmin } from '../../streams/network/tcp/options.js'
+import { defaultClock as scheduler } from '../../streams/server/options/options.js'
 
 const otherwise = refused('NotUnderstood', 'It is a server of `rxraft serve`: name its HTTP port in --endpoints.')
 

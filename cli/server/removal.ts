@@ -1,5 +1,5 @@
 import { EMPTY, exhaustMap, filter, map, type Observable, switchMap, take, timer } from 'rxjs'
-import type { Raft } from '../../streams/raft/server/contract/raftServer.js'
+import type { Raft } from '../../streams/server/contract/raftServer.js'
 import { listMembers } from '../client/members.js'
 import type { Settings } from '../config/settings.js'
 

@@ -1,7 +1,7 @@
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isBesideData } from '../../streams/raft/storage/disk/layout.js'
-import { rename } from '../../streams/raft/storage/disk/rename.js'
+import { isBesideData } from '../../streams/storage/disk/layout.js'
+import { rename } from '../../streams/storage/disk/rename.js'
 
 /*
  * Files that no server may use are kept, never deleted. They go beside the data directory. That is impossible if it is

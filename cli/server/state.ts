@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
-import { diskState } from '../../streams/kv/disk/diskState.js'
-import type { KvState } from '../../streams/kv/server/state.js'
-import { groupsDirectory, replicaDirectory, replicasAmong, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
-import type { Notify } from '../../streams/raft/storage/disk/notice.js'
+import { diskState } from '../../streams/products/kv/disk/diskState.js'
+import type { KvState } from '../../streams/products/kv/server/state.js'
+import { groupsDirectory, replicaDirectory, replicasAmong, stateDirectory } from '../../streams/storage/disk/layout.js'
+import type { Notify } from '../../streams/storage/disk/notice.js'
 import type { CommandError } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
 

@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { isBesideData, segmentFile, voteFile } from '../../streams/raft/storage/disk/layout.js'
-import { headerOrigin } from '../../streams/raft/storage/disk/replay.js'
-import { readRecord, recordHeaderBytes } from '../../streams/raft/storage/disk/record.js'
-import { ownerOf } from '../../streams/raft/storage/disk/repairIdentity.js'
-import { readSlots } from '../../streams/raft/storage/disk/vote.js'
-import { rename } from '../../streams/raft/storage/disk/rename.js'
+import { isBesideData, segmentFile, voteFile } from '../../streams/storage/disk/layout.js'
+import { headerOrigin } from '../../streams/storage/disk/replay.js'
+import { readRecord, recordHeaderBytes } from '../../streams/storage/disk/record.js'
+import { ownerOf } from '../../streams/storage/disk/repairIdentity.js'
+import { readSlots } from '../../streams/storage/disk/vote.js'
+import { rename } from '../../streams/storage/disk/rename.js'
 
 /** The files that `init` writes before the identity, last first. */
 const firstFiles = ['identity.json.new', 'vote', '0000000001.log']

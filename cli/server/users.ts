@@ -1,7 +1,7 @@
 import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
 import type { Observable } from 'rxjs'
-import type { KvUser } from '../../streams/kv/auth/access.js'
+import type { KvUser } from '../../streams/products/kv/auth/access.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { readText } from '../../streams/base/text/file.js'
 import { rereading } from '../../streams/base/tls/rereading.js'

@@ -1,5 +1,5 @@
 import { filter, map, type Observable, take } from 'rxjs'
-import type { TcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
+import type { TcpNetwork } from '../../streams/network/tcp/tcpNetwork.js'
 
 /**
  * For a server that was started without shards: emits a sentence if the others send it the messages of more groups. It

@@ -1,5 +1,5 @@
 import type { SimulateOptions } from '../../streams/testing/simulate/options.js'
-import { keyValueService } from '../../streams/testing/service/service.js'
+import { keyValueService } from '../../streams/products/kv/simulate/service.js'
 import { explain, shrink, simulate } from '../../streams/testing/simulate.js'
 import { type Simulator, simulating } from '../../streams/testing/simulate/simulating.js'
 import { directoryDisk } from '../../streams/testing/simulate/directoryDisk.js'

@@ -1,5 +1,5 @@
 import { members, voterSets } from '../../src/raft/state/configuration.js'
-import type { Holdings } from '../../streams/raft/storage/disk/holdings.js'
+import type { Holdings } from '../../streams/storage/disk/holdings.js'
 import type { Details } from '../outcome.js'
 import { count, size } from './format.js'
 

@@ -1,5 +1,5 @@
 import { EMPTY, map, mergeMap, type Observable } from 'rxjs'
-import type { Happened } from '../../streams/kv/dashboard/event.js'
+import type { Happened } from '../../streams/products/kv/dashboard/event.js'
 import { type LogFormat, logLine } from './logLine.js'
 import type { ViewEvent } from './reduce.js'
 

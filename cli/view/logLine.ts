@@ -1,5 +1,5 @@
 import { harmless } from './paint.js'
-import type { Happened } from '../../streams/kv/dashboard/event.js'
+import type { Happened } from '../../streams/products/kv/dashboard/event.js'
 import { printable } from '../../streams/base/text/printable.js'
 
 /** Text for people and grep, or JSON for programs. */

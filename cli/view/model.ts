@@ -1,4 +1,4 @@
-import type { Note } from '../../streams/kv/dashboard/event.js'
+import type { Note } from '../../streams/products/kv/dashboard/event.js'
 
 /* The contents of the live view, as a value. `reduce` makes the next view from an event, and `render` draws it. */
 

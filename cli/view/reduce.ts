@@ -1,6 +1,6 @@
 import { type Draft, produce } from 'immer'
 import { absurd } from '../../src/absurd.js'
-import { type Happened, note } from '../../streams/kv/dashboard/event.js'
+import { type Happened, note } from '../../streams/products/kv/dashboard/event.js'
 import { maxNotes, maxSeconds, type Row, type View } from './model.js'
 
 /** The input of the view. `at` is milliseconds since the Unix epoch. */

@@ -1,4 +1,4 @@
-import type { Severity, Note } from '../../streams/kv/dashboard/event.js'
+import type { Severity, Note } from '../../streams/products/kv/dashboard/event.js'
 import { clock, count, duration, sparkline } from './format.js'
 import type { View } from './model.js'
 import { fit, harmless, type Line, type Paint, piece, printLine, spread } from './paint.js'

@@ -1,9 +1,9 @@
 import { auditTime, catchError, EMPTY, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
-import { happenings } from '../../streams/api/eventLog/serverEvents.js'
-import type { Severity } from '../../streams/kv/dashboard/event.js'
-import type { Raft } from '../../streams/raft/server/createRaft.js'
-import { defaultClock } from '../../streams/raft/server/options/options.js'
+import { happenings } from '../../streams/products/kv/eventLog/serverEvents.js'
+import type { Severity } from '../../streams/products/kv/dashboard/event.js'
+import type { Raft } from '../../streams/server/createRaft.js'
+import { defaultClock } from '../../streams/server/options/options.js'
 import type { Row } from './model.js'
 import type { ViewEvent } from './reduce.js'
 

@@ -1,5 +1,5 @@
-import { mapGroup } from '../../src/shards/map.js'
-import type { ShardStep } from '../../src/shards/steps.js'
+import { mapGroup } from '../../src/products/kv/shards/map.js'
+import type { ShardStep } from '../../src/products/kv/shards/steps.js'
 import { count } from './format.js'
 
 export const groupName = (group: number): string => (group === mapGroup ? 'the map' : `group ${group}`)

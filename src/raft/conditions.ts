@@ -68,7 +68,7 @@ export interface Condition {
   readonly _tag: ConditionTag
   /**
    * The cause and the remedy, for people. The probes show it without a login. So if it may quote a user's data, the
-   * condition needs a fixed sentence in `streams/open/openHealth.ts`.
+   * condition needs a fixed sentence in `streams/replica/openHealth.ts`.
    */
   readonly message: string
   /** The only voters to which a leader hands over because of this condition. Default: any voter of a better rank. */

@@ -231,7 +231,7 @@ const implausible = (m: Message): string | null => {
 /**
  * Every message between servers. Decoding checks the fields and their relations: the terms of entries never decrease,
  * and none is newer than the message's term. So the rules can rely on every message. Only the border decodes; see
- * streams/raft/network/inbound.ts.
+ * streams/network/inbound.ts.
  *
  * @example
  * import { either } from 'fp-ts'

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { areSameBytes } from '../platform.js'
 import { isInstance } from '../thrown.js'
-import type { TimeSliced } from '../service/timeSlices.js'
+import type { TimeSliced } from '../timeSlices.js'
 import { withFilledFields } from '../pairs.js'
 import { isBytes } from '../values/plain.js'
 import type { Checked, Code, Forms } from './code.js'

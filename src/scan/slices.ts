@@ -1,6 +1,6 @@
 import { concatBytes } from '../bytes.js'
 import { encodeUtf8 } from '../platform.js'
-import type { TimeSliced } from '../service/timeSlices.js'
+import type { TimeSliced } from '../timeSlices.js'
 import { keysOf } from '../values/changedParts.js'
 import { minJsonLength } from '../values/plain.js'
 import type { State } from '../values/state.js'

@@ -1,6 +1,6 @@
 import { absurd } from '../absurd.js'
 import type { Server } from '../raft/state/server.js'
-import { firstGraceMs, maxGraceMs } from '../service/grace.js'
+import { firstGraceMs, maxGraceMs } from '../grace.js'
 import type { Transition } from '../transition.js'
 
 /** A leader asks its followers to wait for it, until the time is over or an entry follows `lastIndex`. */

@@ -1,6 +1,6 @@
 import { crc32 } from '../crc32.js'
 import { encodeUtf8 } from '../platform.js'
-import type { TimeSliced } from '../service/timeSlices.js'
+import type { TimeSliced } from '../timeSlices.js'
 import { type State, tablesIn, withPartAt } from './state.js'
 import { internals } from './tableInternals.js'
 import { jsonPieces, toJson } from './json.js'

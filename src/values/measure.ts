@@ -1,4 +1,4 @@
-import { atOnce, type TimeSliced } from '../service/timeSlices.js'
+import { atOnce, type TimeSliced } from '../timeSlices.js'
 import { noteBytes } from './bytes.js'
 import { isBytes } from './plain.js'
 import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './size.js'

@@ -1,5 +1,5 @@
 import type { Immer } from 'immer'
-import type { TimeSliced } from '../service/timeSlices.js'
+import type { TimeSliced } from '../timeSlices.js'
 import type { Contents, IndexDefinition } from './rows/contents.js'
 import type { Selection } from './tableTypes.js'
 

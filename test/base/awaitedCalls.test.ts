@@ -3,10 +3,10 @@ import * as t from 'io-ts'
 import { concatMap, defer, forkJoin, from, type Observable, type ObservedValueOf, of } from 'rxjs'
 import { json, ProposalError, ReducerError, scanMachine, type ScanServer } from '../../streams/index.js'
 import { decline, DispatchError, slice } from '../../streams/store.js'
-import { endOf } from '../../streams/testing/app/runtime/process.js'
-import { record } from '../kv/server/cluster.js'
-import { scanCluster } from '../raft/scan/cluster.js'
-import { running } from '../store/cluster.js'
+import { endOf } from '../../streams/testing/runtime/process.js'
+import { record } from '../products/kv/server/cluster.js'
+import { scanCluster } from '../scan/cluster.js'
+import { running } from '../products/store/cluster.js'
 
 type Same<A, B> = [A, B] extends [B, A] ? true : false
 type EventOf<Call> = Call extends Observable<infer Event> ? Event : never

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { IdempotencyError, MembershipError, ProposalError, ReadError, ReducerError, TransferError } from 'rxraft'
 import { ActivationError, DispatchError, QueryError } from 'rxraft/store'
-import { ClientError } from '../../streams/kv/client/outcome.js'
+import { ClientError } from '../../streams/products/kv/client/outcome.js'
 
 type Reason = string | { _tag: string; [field: string]: unknown }
 const full = { _tag: 'Overloaded', limit: 'maxProposals' }

@@ -10,10 +10,10 @@ import { buffer } from 'node:stream/consumers'
 import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
 import type { Io } from '../../cli/io.js'
 import { run } from '../../cli/program.js'
-import { openRaft } from '../../streams/open/open.js'
+import { openRaft } from '../../streams/replica/open.js'
 import { utf8 } from '../../streams/index.js'
-import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
+import { readHoldings } from '../../streams/storage/disk/holdings.js'
 import { freePorts } from '../e2e/processes.js'
 
 const scratch = fs.mkdtempSync(join(tmpdir(), 'rxraft-cli-autopilot-'))

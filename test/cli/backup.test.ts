@@ -13,15 +13,15 @@ import {
   endHistory,
   key,
   snapshotPieces,
-} from '../../src/kv/index.js'
+} from '../../src/products/kv/index.js'
 import { piecesOf } from '../../cli/client/backupFile.js'
 import { Scratch } from '../../cli/client/scratch.js'
 import { backup } from '../../cli/commands/backup.js'
 import { verify } from '../../cli/commands/verify.js'
 import type { Outcome } from '../../cli/outcome.js'
-import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
-import { right } from '../kv/right.js'
-import { type HttpCluster, httpCluster } from '../api/rest/httpCluster.js'
+import { inMemory } from '../../streams/storage/disk/largeBytes.js'
+import { right } from '../products/kv/right.js'
+import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
 
 let cluster: HttpCluster
 let folder: string

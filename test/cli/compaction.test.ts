@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { configOf } from '../../cli/config/config.js'
 import { compactionOf } from '../../cli/server/compaction.js'
-import { right } from '../kv/right.js'
+import { right } from '../products/kv/right.js'
 
 const policyOf = (...flags: ReadonlyArray<readonly [string, string]>) =>
   compactionOf(right(configOf({ file: null, env: {}, flags: Object.fromEntries(flags) })))

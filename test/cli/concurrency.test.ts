@@ -15,7 +15,7 @@ import { exitCodeOf, type Outcome } from '../../cli/outcome.js'
 import { run } from '../../cli/program.js'
 import { type Client, createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { type HttpCluster, httpCluster } from '../api/rest/httpCluster.js'
+import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
 
 let cluster: HttpCluster
 let endpoints: ReadonlyArray<string>

@@ -6,8 +6,8 @@ import { firstValueFrom, lastValueFrom } from 'rxjs'
 import { localPeers, peer } from '../../cli/config/peer.js'
 import { clusterNameOf, ensureHomes, homeOf } from '../../cli/server/directories.js'
 import { newestVersion } from '../../src/raft/state/version.js'
-import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
+import { type Identity, readIdentity } from '../../streams/storage/disk/identity.js'
 
 const peers = localPeers(7400)
 

@@ -6,7 +6,7 @@ import { filter, firstValueFrom, mergeMap } from 'rxjs'
 import { z } from 'zod'
 import { serviceIn } from '../../cli/server/service.js'
 import { memoryNetwork } from '../../streams/index.js'
-import { Conditions } from '../../streams/raft/server/life/conditions.js'
+import { Conditions } from '../../streams/server/life/conditions.js'
 import { diskStorage, openStore } from '../../streams/node.js'
 import { slice } from '../../streams/store.js'
 

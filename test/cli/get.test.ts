@@ -8,7 +8,7 @@ import type { Io } from '../../cli/io.js'
 import { exitCodeOf } from '../../cli/outcome.js'
 import { createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { type HttpCluster, httpCluster } from '../api/rest/httpCluster.js'
+import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
 
 let cluster: HttpCluster
 let endpoints: ReadonlyArray<string>

@@ -4,7 +4,7 @@ import type { Fact } from '../../cli/incident/facts.js'
 import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
 import { factOf, withoutEffectsOfStalls } from '../../cli/incident/stalls.js'
 import type { Part } from '../../cli/incident/rings.js'
-import { cluster } from '../raft/server/cluster.js'
+import { cluster } from '../server/cluster.js'
 
 const runs = (group: number): ReadonlyArray<Run> =>
   ['n1', 'n2', 'n3'].map((id) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { entryIn, lineOf } from '../../cli/client/jsonLines.js'
-import { key, keyOfBytes } from '../../src/kv/index.js'
+import { key, keyOfBytes } from '../../src/products/kv/index.js'
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text)
 const read = (text: string) => entryIn({ number: 7, text, endByte: 0 })

@@ -3,10 +3,10 @@ import { of } from 'rxjs'
 import { firstLimits, snapshotsFor, tooLittleMemory } from '../../cli/server/firstLimits.js'
 import { shareOf } from '../../cli/server/memory.js'
 import { memoryWarnings } from '../../cli/server/warnings.js'
-import { limitsFrom, unlimited } from '../../src/kv/limits.js'
-import { emptyStore } from '../../src/kv/store.js'
+import { limitsFrom, unlimited } from '../../src/products/kv/limits.js'
+import { emptyStore } from '../../src/products/kv/store.js'
 import { IterableObservable } from '../../streams/base/rx/iterable.js'
-import { record } from '../kv/server/cluster.js'
+import { record } from '../products/kv/server/cluster.js'
 
 const MiB = 2 ** 20
 const large = { heap: 4_096 * MiB, total: 65_536 * MiB }

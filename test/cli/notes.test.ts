@@ -2,10 +2,10 @@ import { expect, it } from '@jest/globals'
 import { firstValueFrom, of } from 'rxjs'
 import { disablingAuth } from '../../cli/server/disablingAuth.js'
 import { removal } from '../../cli/server/removal.js'
-import { anonymous } from '../../src/kv/command.js'
-import type { AuthChange } from '../../src/kv/auth/commands.js'
-import { key } from '../../src/service/key.js'
-import { httpCluster } from '../api/rest/httpCluster.js'
+import { anonymous } from '../../src/products/kv/command.js'
+import type { AuthChange } from '../../src/products/kv/auth/commands.js'
+import { key } from '../../src/products/service/key.js'
+import { httpCluster } from '../products/kv/rest/httpCluster.js'
 
 it('a server without a leader says that it is not a member, and one that is a member says nothing', async () => {
   const cluster = await httpCluster()

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { readPeer } from '../../cli/config/peer.js'
 import { fromText } from '../../cli/config/settings.js'
-import { tunedReplica } from '../../streams/open/options.js'
+import { tunedReplica } from '../../streams/replica/options.js'
 
 const clean = ['n1=10.0.0.1:7501/7401', 'n2=[fd00::2]:7501/7401', 'n3=n3.example:7501/7401']
 const tuned = (peers: string, more = {}) => tunedReplica({ id: 'n1', data: 'data', secret: 'x'.repeat(32), peers, ...more })

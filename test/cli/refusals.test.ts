@@ -2,11 +2,11 @@ import { describe, expect, it } from '@jest/globals'
 import { EMPTY, map, range } from 'rxjs'
 import { initialView } from '../../cli/view/model.js'
 import { reduce } from '../../cli/view/reduce.js'
-import { type Refusal, refusals } from '../../streams/api/eventLog/refusals.js'
+import { type Refusal, refusals } from '../../streams/products/kv/eventLog/refusals.js'
 import { viewEventsOf } from '../../cli/view/serverEvents.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { marblesWith } from '../../streams/testing.js'
-import { seen } from '../raft/server/cluster.js'
+import { seen } from '../server/cluster.js'
 
 const marbles = marblesWith(it)
 

@@ -7,11 +7,11 @@ import { configOf } from '../../cli/config/config.js'
 import { serviceIn } from '../../cli/server/service.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
-import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
-import { Conditions } from '../../streams/raft/server/life/conditions.js'
-import { diskStorage, type DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
+import { bootstrap } from '../../streams/storage/disk/bootstrap.js'
+import { Conditions } from '../../streams/server/life/conditions.js'
+import { diskStorage, type DiskStorage } from '../../streams/storage/disk/diskStorage.js'
+import { readHoldings } from '../../streams/storage/disk/holdings.js'
 
 it('a server whose map never had a leader has no shards when it is started without them', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-machine-'))

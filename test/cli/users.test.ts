@@ -12,7 +12,7 @@ import { role } from '../../cli/commands/role.js'
 import { user } from '../../cli/commands/user.js'
 import type { Io } from '../../cli/io.js'
 import { exitCodeOf, type Outcome } from '../../cli/outcome.js'
-import { type HttpCluster, httpCluster } from '../api/rest/httpCluster.js'
+import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
 
 let cluster: HttpCluster
 let settings: CommandCall['settings']

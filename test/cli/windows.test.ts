@@ -5,11 +5,11 @@ import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { PassThrough } from 'node:stream'
 import { defer, lastValueFrom, NEVER, of, throwError } from 'rxjs'
 import { program } from '../../cli/client/program.js'
-import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
+import { syncDirectory } from '../../streams/storage/disk/sync.js'
 import { keysOf } from '../../cli/view/keys.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { takeLock } from '../../streams/raft/storage/disk/lock.js'
-import { retryWhileHeld } from '../../streams/raft/storage/disk/rename.js'
+import { takeLock } from '../../streams/storage/disk/lock.js'
+import { retryWhileHeld } from '../../streams/storage/disk/rename.js'
 
 /* The branches for Windows, on this system. They show which calls are made, and not what Windows does with them. */
 

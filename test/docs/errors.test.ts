@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from '@jest/globals'
 import type { KvHttpError } from '../../streams/base/http/listenError.js'
-import type { ClientError } from '../../streams/kv/client/outcome.js'
-import type { WatchError } from '../../streams/kv/watchError.js'
-import type { StopReason } from '../../streams/raft/server/life/stopReason.js'
-import type { TransferError } from '../../streams/raft/sinks/leadershipTransfer.js'
-import type { MembershipError } from '../../streams/raft/sinks/membershipProgress.js'
-import type { ProposalError } from '../../streams/raft/sinks/proposal.js'
-import type { ReadError } from '../../streams/raft/sinks/reading.js'
-import type { DispatchError } from '../../streams/store/dispatch/dispatch.js'
+import type { ClientError } from '../../streams/products/kv/client/outcome.js'
+import type { WatchError } from '../../streams/products/kv/watchError.js'
+import type { StopReason } from '../../streams/server/life/stopReason.js'
+import type { TransferError } from '../../streams/sinks/leadershipTransfer.js'
+import type { MembershipError } from '../../streams/sinks/membershipProgress.js'
+import type { ProposalError } from '../../streams/sinks/proposal.js'
+import type { ReadError } from '../../streams/sinks/reading.js'
+import type { DispatchError } from '../../streams/products/store/dispatch/dispatch.js'
 
 const page = readFileSync(new URL('../../docs/errors.md', import.meta.url), 'utf8')
 const [ofPrograms = ''] = page.split('## HTTP')

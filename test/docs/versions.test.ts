@@ -3,8 +3,8 @@ import { expect, it } from '@jest/globals'
 import ts from 'typescript'
 import { z } from 'zod'
 import { migration, slice } from '../../streams/store.js'
-import { record } from '../kv/server/cluster.js'
-import { ids, storeCluster } from '../store/cluster.js'
+import { record } from '../products/kv/server/cluster.js'
+import { ids, storeCluster } from '../products/store/cluster.js'
 
 /* The blocks of docs/versions.md about the till, run together through a deployment. */
 

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from '@jest/globals'
 import { execFile } from 'node:child_process'
-import { serveMockBucket } from '../open/archive/mockBucket.js'
-import { baseName } from '../open/archive/sortedObjects.js'
+import { serveMockBucket } from '../products/store/archive/mockBucket.js'
+import { baseName } from '../products/store/archive/sortedObjects.js'
 
 /* What `rxraft archive` takes from the environment of its process. */
 

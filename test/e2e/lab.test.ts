@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { bin, killAll, type Ran, Running } from './processes.js'
 
 const lab = (...args: ReadonlyArray<string>): Promise<Ran> => new Running(spawn(process.execPath, [bin, 'lab', ...args])).exited
-const judged = (student: string, ...args: ReadonlyArray<string>): Promise<Ran> => lab('--make', `test/lab/students/${student}`, ...args)
+const judged = (student: string, ...args: ReadonlyArray<string>): Promise<Ran> =>
+  lab('--make', `test/products/lab/students/${student}`, ...args)
 const lastLine = ({ stdout }: Ran): unknown => JSON.parse(stdout.trimEnd().split('\n').at(-1)!)
 
 afterEach(killAll)
@@ -58,7 +59,7 @@ it('a failure comes with its story, with what the code printed, and with the com
   expect(ran.code).toBe(1)
   expect(ran.stdout).toMatch(/^✗ BasicAgree +§5\.3 +one\(100\) failed to reach agreement on 3 servers in 10 s$/m)
   expect(ran.stdout).toMatch(/^ +0 ms {2}server 2 starts\n +\d+ ms {2}│ \d leads in term 1$/m)
-  const again = '--make test/lab/students/elections.js --test BasicAgree --seed 3 --transcript'
+  const again = '--make test/products/lab/students/elections.js --test BasicAgree --seed 3 --transcript'
   expect(ran.stdout).toContain(`rxraft lab ${again}\n`)
   expect(ran.stderr).toMatch(/^rxraft: 0 of 1 behaviour hold/)
   expect((await lab(...again.split(' '))).stdout).toMatch(/^ +\d+ ms {2}0 → 1 {2}\{"type":"(Heartbeat|RequestVote)","term":1,"from":0\}$/m)
@@ -74,16 +75,18 @@ it('a loop without an end does not hang the command, and the others are judged',
 it('judges a key/value service, ours over a Raft from a file, and one from a file', async () => {
   const over = await judged('wrapped.js', '--kv', '--test', 'KvOneSplit')
   expect(over.stdout).toMatch(/^✓ KvOneSplit/m)
-  const own = await lab('--kv', 'test/lab/students/promises.js', '--test', 'KvOneSplit')
+  const own = await lab('--kv', 'test/products/lab/students/promises.js', '--test', 'KvOneSplit')
   expect(own.stdout).toMatch(/^✓ KvOneSplit/m)
 })
 
 it('judges a sharded service from a file, and says what is wrong with one', async () => {
-  const own = await lab('--shards', 'test/lab/students/shards.js', '--test', 'CtrlerMinimalAgain,JoinLeave')
+  const own = await lab('--shards', 'test/products/lab/students/shards.js', '--test', 'CtrlerMinimalAgain,JoinLeave')
   expect(own.stdout).toMatch(/^✓ CtrlerMinimalAgain.*\n✓ JoinLeave/m)
-  const wrong = await lab('--shards', 'test/lab/students/dealtAnew.js', '--test', 'CtrlerMinimalAgain')
+  const wrong = await lab('--shards', 'test/products/lab/students/dealtAnew.js', '--test', 'CtrlerMinimalAgain')
   expect(wrong.stdout).toMatch(/^✗ CtrlerMinimalAgain +configuration \d+ moves shard \d from group \d to \d, though both stay$/m)
-  expect(wrong.stdout).toContain('rxraft lab --shards test/lab/students/dealtAnew.js --test CtrlerMinimalAgain --seed 1 --transcript\n')
+  expect(wrong.stdout).toContain(
+    'rxraft lab --shards test/products/lab/students/dealtAnew.js --test CtrlerMinimalAgain --seed 1 --transcript\n',
+  )
 })
 
 it('servers that forget what they saved are found', async () => {

@@ -8,7 +8,10 @@ const data = mkdtempSync(join(tmpdir(), 'rxraft-restart-'))
 afterAll(() => rmSync(data, { recursive: true, force: true }))
 
 const run = (lastCall: number) =>
-  spawnSync(process.execPath, ['test/open/restart/killedReplica.mjs', data, String(lastCall)], { encoding: 'utf8', timeout: 60_000 })
+  spawnSync(process.execPath, ['test/products/store/restart/killedReplica.mjs', data, String(lastCall)], {
+    encoding: 'utf8',
+    timeout: 60_000,
+  })
 
 it('a process that is killed after any call on its restart snapshot keeps each acknowledged row', () => {
   const runs = [run(Infinity)]

@@ -1,11 +1,11 @@
 import { either } from 'fp-ts'
 import { exhaustMap, filter, firstValueFrom, from, map, mergeMap, of, takeUntil, timer } from 'rxjs'
-import { applyAll } from '../../src/kv/apply.js'
-import { decodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
-import { emptyStore, type KvStore } from '../../src/kv/store.js'
+import { applyAll } from '../../src/products/kv/apply.js'
+import { decodeSnapshot, snapshotErrorMessage } from '../../src/products/kv/snapshot.js'
+import { emptyStore, type KvStore } from '../../src/products/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import type { Log } from '../../src/raft/state/log.js'
-import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
 import { over$ } from './processes.js'
 
 /** The status of a server. */

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { digest } from '../../src/kv/snapshot.js'
+import { digest } from '../../src/products/kv/snapshot.js'
 import { freePortBase, killAll, run, type Running, start } from './processes.js'
 import { agree, type Status, storeIn, until } from './servers.js'
 

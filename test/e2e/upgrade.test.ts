@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { writeFiles } from '../raft/storage/directoryText.js'
+import { writeFiles } from '../storage/directoryText.js'
 import { freePortBase, killAll, type Ran, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 

@@ -75,7 +75,7 @@ const scopeOf = (entry: Entry): Scope => ({
 
 /** Those of a namespace, for the examples inside of it. */
 const scopeIn = (entry: Entry, namespace: string): Scope => ({
-  from: `${root}src/kv/index.js`,
+  from: `${root}src/products/kv/index.js`,
   names: exportsOfEntry(entry).flatMap(({ name }) => (name.startsWith(namespace) ? [name.slice(namespace.length)] : [])),
 })
 

@@ -5,7 +5,7 @@ import { app, type AppStore } from '../../examples/tickets/app.js'
 import { box, maxHolds } from '../../examples/tickets/box.js'
 import { memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { createStore } from '../../streams/store.js'
-import { pureStore } from '../../streams/testing/store/pureStore.js'
+import { pureStore } from '../../streams/products/store/testing/pureStore.js'
 
 /* The rules of examples/tickets. test/e2e/tickets.test.ts runs its processes. */
 

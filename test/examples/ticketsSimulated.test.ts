@@ -4,7 +4,7 @@ import { box } from '../../examples/tickets/box.js'
 import { holdFreeSeat, isIndeterminate, simulation } from '../../examples/tickets/simulation.js'
 import { type SliceDraft, slice } from '../../streams/store.js'
 import { simulateStore } from '../../streams/testing.js'
-import { definition } from '../../src/store/reduce/definition.js'
+import { definition } from '../../src/products/store/reduce/definition.js'
 
 type App = ReturnType<typeof simulation>
 

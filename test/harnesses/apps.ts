@@ -1,14 +1,14 @@
 import { randomInt } from 'node:crypto'
 import { amount, count, tool } from '../../bench/tool.js'
-import { tunedOptions } from '../../streams/testing/app/checkOptions.js'
-import { SimulationError } from '../../streams/testing/app/result.js'
-import { runOnce } from '../../streams/testing/app/run.js'
-import { simulateStore } from '../../streams/testing/app/simulateStore.js'
-import { archivedOf } from '../testing/app/archived.js'
-import { bankOf, options } from '../testing/app/bank.js'
-import { chatOf } from '../testing/app/chat.js'
-import { restartingOf } from '../testing/app/restarting.js'
-import { tillOf } from '../testing/app/till.js'
+import { tunedOptions } from '../../streams/products/store/simulate/checkOptions.js'
+import { SimulationError } from '../../streams/products/store/simulate/result.js'
+import { runOnce } from '../../streams/products/store/simulate/run.js'
+import { simulateStore } from '../../streams/products/store/simulate/simulateStore.js'
+import { archivedOf } from '../products/store/simulate/archived.js'
+import { bankOf, options } from '../products/store/simulate/bank.js'
+import { chatOf } from '../products/store/simulate/chat.js'
+import { restartingOf } from '../products/store/simulate/restarting.js'
+import { tillOf } from '../products/store/simulate/till.js'
 
 const { minutes, seeds, firstSeed, explain, versions, queries, archive, restarts } = tool(
   'apps',

@@ -2,11 +2,11 @@ import { Argument } from 'commander'
 import * as fc from 'fast-check'
 import { say } from '../../bench/report.js'
 import { count, tool } from '../../bench/tool.js'
-import { directoryAfter, flipEveryBit, writesOf } from '../raft/storage/disk/everyBit.js'
-import { endAtEveryCall, type Ending } from '../raft/storage/disk/everyCall.js'
-import { aScript } from '../raft/storage/scripts.js'
-import { faultAtEveryCall } from '../kv/disk/crashes/everyCall.js'
-import { hasStrace } from '../kv/disk/crashes/traced.js'
+import { directoryAfter, flipEveryBit, writesOf } from '../storage/disk/everyBit.js'
+import { endAtEveryCall, type Ending } from '../storage/disk/everyCall.js'
+import { aScript } from '../storage/scripts.js'
+import { faultAtEveryCall } from '../products/kv/disk/crashes/everyCall.js'
+import { hasStrace } from '../products/kv/disk/crashes/traced.js'
 
 /*
  * `npm run harness -- disk-faults`: everything that may happen to a data directory, at every place

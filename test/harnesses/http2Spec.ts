@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { inDirectory } from '../../bench/processes.js'
 import { say } from '../../bench/report.js'
-import { echoing } from '../api/etcd/http2/dialogue.js'
+import { echoing } from '../products/kv/etcd/http2/dialogue.js'
 
 /*
  * `npm run harness -- http2-spec` holds the server's HTTP/2 against h2spec, the tests of the protocol that other

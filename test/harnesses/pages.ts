@@ -4,7 +4,7 @@
  * numbers.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { prove } from '../store/serve/proof.js'
+import { prove } from '../products/store/serve/proof.js'
 
 const [pages = 10, commands = 10_000, kills = 5] = process.argv.slice(2).map(Number)
 const startedAt = performance.now()

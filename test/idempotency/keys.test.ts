@@ -6,7 +6,7 @@ import { fingerprintOf, isSameCommand } from '../../src/idempotency/fingerprint.
 import { outcomeWithKey } from '../../src/idempotency/refusal.js'
 import { readTable, writeLines } from '../../src/scan/keys/stored.js'
 import { sizeOf, countOf, expire, type KeyTable, noKeys, outlineOf, recall, tableAfter } from '../../src/idempotency/table.js'
-import { atOnce } from '../../src/service/timeSlices.js'
+import { atOnce } from '../../src/timeSlices.js'
 import { seededRandom } from '../virtualTime.js'
 
 const exact = keyLimitsOf({ keepMs: 1_000 }, defaultKeyLimits)

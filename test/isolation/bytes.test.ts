@@ -3,10 +3,10 @@ import type { Observable } from 'rxjs'
 import { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
 import { answer, query, readSlice, shallow, slice, type StateOf, type Store, table } from '../../streams/store.js'
-import { scanCluster } from '../raft/scan/cluster.js'
-import { now } from '../raft/server/cluster.js'
-import { ids, running } from '../store/cluster.js'
-import { recorded, site } from '../store/query/site.js'
+import { scanCluster } from '../scan/cluster.js'
+import { now } from '../server/cluster.js'
+import { ids, running } from '../products/store/cluster.js'
+import { recorded, site } from '../products/store/query/site.js'
 
 const key = () => Uint8Array.of(1, 2, 3)
 const secrets = () => ({ key: key(), list: [key(), { key: key() }] })

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { z as z3 } from 'zod/v3'
-import { RootReducer } from '../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../src/products/store/reduce/rootReducer.js'
 import { json, scanMachine } from '../../streams/index.js'
-import type { ScanInternals } from '../../streams/raft/scan/internals.js'
+import type { ScanInternals } from '../../streams/scan/internals.js'
 import { answer, decline, slice } from '../../streams/store.js'
-import { scanCluster } from '../raft/scan/cluster.js'
-import { ids } from '../store/cluster.js'
+import { scanCluster } from '../scan/cluster.js'
+import { ids } from '../products/store/cluster.js'
 import { nested, raise } from './hostile.js'
 
 describe("the error of a scan's reducer", () => {

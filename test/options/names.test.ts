@@ -7,10 +7,10 @@ import { createRaft, memoryNetwork, memoryStorage, scanMachine, VirtualScheduler
 import { createClient, createKvServer, kvStateMachine, memoryTransport } from '../../streams/kv.js'
 import { openRaft, openStore } from '../../streams/node.js'
 import { type App, connectStore, createStore, reducer, remoteQueries } from '../../streams/store.js'
-import { tunedConnect } from '../../streams/store/page/options.js'
-import { tunedServeStore } from '../../streams/store/serve/options.js'
+import { tunedConnect } from '../../streams/products/store/page/options.js'
+import { tunedServeStore } from '../../streams/products/store/serve/options.js'
 import { pureStore, simulateStore } from '../../streams/testing.js'
-import { counter } from '../store/cluster.js'
+import { counter } from '../products/store/cluster.js'
 
 const parts = () => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
 const place = { id: 'n1', peers: 'local', data: 'never made' }

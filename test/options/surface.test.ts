@@ -11,7 +11,7 @@ import { directoryDisk, directorySink, httpUsers, openArchive, openRaft, openSto
 import { reads } from '../../streams/sinks.js'
 import { connectStore, createStore, query, queryFor, remoteQueries, table } from '../../streams/store.js'
 import { pureStore } from '../../streams/testing.js'
-import { counter } from '../store/cluster.js'
+import { counter } from '../products/store/cluster.js'
 import { type Taker, takersOf } from './takers.js'
 
 /*

@@ -4,10 +4,10 @@ import { json as kvJson } from 'rxraft/kv'
 import { query, slice } from 'rxraft/store'
 import { z } from 'zod'
 import type { StandardSchema } from '../../src/options/standardSchema.js'
-import { record } from '../kv/server/cluster.js'
-import { scanCluster } from '../raft/scan/cluster.js'
-import { libraries } from '../raft/scan/libraries.js'
-import { ids, storeCluster } from '../store/cluster.js'
+import { record } from '../products/kv/server/cluster.js'
+import { scanCluster } from '../scan/cluster.js'
+import { libraries } from '../scan/libraries.js'
+import { ids, storeCluster } from '../products/store/cluster.js'
 
 /* Each library that the manual names, at each place that takes a schema. */
 

@@ -2,11 +2,11 @@ import { afterAll, afterEach, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { directorySink, openArchive, openStore, restoreReplica } from '../../streams/node.js'
-import type { ArchiveOptions } from '../../streams/open/archive/options.js'
+import type { ArchiveOptions } from '../../streams/products/store/archive/options.js'
 import type { Store } from '../../streams/store.js'
 import { freePorts } from '../e2e/processes.js'
 import { peersAt, Site, start, until } from '../cli/replicas/site.js'
-import { counter } from '../store/cluster.js'
+import { counter } from '../products/store/cluster.js'
 
 /* The main paths through real files and sockets, for `npm test`. They must work on macOS and Windows too. */
 

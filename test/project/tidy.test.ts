@@ -29,31 +29,31 @@ const room = (folder: string, ...below: ReadonlyArray<string>): void => {
 }
 room('src/options')
 room('src/raft', 'src/options')
-room('src/service', 'src/raft')
-room('src/kv', 'src/service')
-room('src/values', 'src/service')
+room('src/products/service', 'src/raft')
+room('src/products/kv', 'src/products/service')
+room('src/values', 'src/products/service')
 room('src/idempotency', 'src/values')
-room('src/store', 'src/idempotency')
+room('src/products/store', 'src/idempotency')
 room('src/scan', 'src/idempotency')
-room('src/shards', 'src/kv')
-room('streams/base', 'src/service')
+room('src/products/kv/shards', 'src/products/kv')
+room('streams/base', 'src/products/service')
 room('streams/raft', 'streams/base', 'src/idempotency')
-room('streams/lab', 'streams/raft', 'src/shards')
-room('streams/service', 'streams/raft')
-room('streams/kv', 'streams/service', 'src/shards')
-room('streams/store', 'streams/service', 'src/store')
-room('streams/react', 'streams/store')
-room('streams/shards', 'streams/kv', 'streams/store')
-room('streams/recorder', 'streams/shards')
-room('streams/open', 'streams/recorder')
-room('streams/api', 'streams/open')
-room('streams/testing', 'streams/api')
+room('streams/products/lab', 'streams/raft', 'src/products/kv/shards')
+room('streams/products/service', 'streams/raft')
+room('streams/products/kv', 'streams/products/service', 'src/products/kv/shards')
+room('streams/products/store', 'streams/products/service', 'src/products/store')
+room('streams/products/store/react', 'streams/products/store')
+room('streams/products/kv/shards', 'streams/products/kv', 'streams/products/store')
+room('streams/replica/recorder', 'streams/products/kv/shards')
+room('streams/replica', 'streams/replica/recorder')
+room('streams/products/kv', 'streams/replica')
+room('streams/testing', 'streams/products/kv')
 
 describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
   const leadsUp = imports((i, path) => {
     const folder = Object.keys(rooms).find((name) => isIn(path, name))
-    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan')) return false
+    if (isIn(path, 'streams/scan') && isIn(i.target, 'src/scan')) return false
     return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
   })
 
@@ -67,17 +67,17 @@ describe('imports go one way', () => {
   })
 
   it.each([
-    ['streams/raft/loop/raft.ts', '../../kv/text.js'],
-    ['streams/kv/text.ts', '../shards/moving.js'],
-    ['streams/api/rest/keys.ts', '../../testing/cluster.js'],
-    ['streams/store/define/slice.ts', '../../kv/text.js'],
-    ['streams/store/define/slice.ts', '../../../src/kv/store.js'],
-    ['streams/kv/text.ts', '../store/slice.js'],
-    ['src/kv/store.ts', '../store/entry.js'],
+    ['streams/loop/raft.ts', '../../kv/text.js'],
+    ['streams/products/kv/text.ts', '../shards/moving.js'],
+    ['streams/products/kv/rest/keys.ts', '../../testing/cluster.js'],
+    ['streams/products/store/define/slice.ts', '../../kv/text.js'],
+    ['streams/products/store/define/slice.ts', '../../../src/kv/store.js'],
+    ['streams/products/kv/text.ts', '../store/slice.js'],
+    ['src/products/kv/store.ts', '../store/entry.js'],
     ['src/scan/decide.ts', '../store/log/entry.js'],
     ['streams/base/warn.ts', '../index.js'],
     ['src/raft/step.ts', '../kv/store.js'],
-    ['src/kv/store.ts', '../../streams/base/warn.js'],
+    ['src/products/kv/store.ts', '../../streams/base/warn.js'],
   ])('a violation is detected: %s imports %s', (path, target) => {
     expect(leadsUp(parse(path, `import type { A } from '${target}'`))).toHaveLength(1)
   })
@@ -124,41 +124,41 @@ describe('the rooms of streams/raft', () => {
 
   it('a violation is detected, also by a type', () => {
     const text = "import type { A } from '../scan/gate.js'\nimport { b } from '../wire/codec.js'"
-    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/raft/scan/gate.ts'])
+    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/scan/gate.ts'])
   })
 })
 
-it('the rooms of streams/raft/server import one way, and none imports the files that make a server', () => {
+it('the rooms of streams/server import one way, and none imports the files that make a server', () => {
   const order = ['metrics', 'life', 'options', 'changes', 'contract', 'members', 'lead', 'machine', 'calls', '']
-  const floorOf = (path: string): number => order.findIndex((name) => path.startsWith(`streams/raft/server/${name}${name && '/'}`))
+  const floorOf = (path: string): number => order.findIndex((name) => path.startsWith(`streams/server/${name}${name && '/'}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-  expect(sourcesIn('streams/raft/server').flatMap(leadsUp)).toEqual([])
+  expect(sourcesIn('streams/server').flatMap(leadsUp)).toEqual([])
 })
 
-it('the rooms of streams/store import one way', () => {
+it('the rooms of streams/products/store import one way', () => {
   const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
-  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/store/${name}`))
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/products/store/${name}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-  expect(sourcesIn(...order.map((name) => `streams/store/${name}`)).flatMap(leadsUp)).toEqual([])
+  expect(sourcesIn(...order.map((name) => `streams/products/store/${name}`)).flatMap(leadsUp)).toEqual([])
 })
 
-describe('the rooms of src/store', () => {
+describe('the rooms of src/products/store', () => {
   /** Each may import those before it. */
   const order = ['format', 'table', 'reduce', 'changes', 'versions', 'log', 'dispatch', 'lead', 'query', 'page', 'archive']
-  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/store/${name}`))
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/products/store/${name}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
 
   it('hold all its files', () => {
-    expect(new Set(sourcesIn('src/store').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+    expect(new Set(sourcesIn('src/products/store').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
   })
 
   it('import one way', () => {
-    expect(sourcesIn('src/store').flatMap(leadsUp)).toEqual([])
+    expect(sourcesIn('src/products/store').flatMap(leadsUp)).toEqual([])
   })
 
   it('a violation is detected', () => {
     const text = "import type { A } from '../log/entry.js'\nimport { b } from '../format/shape.js'"
-    expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/store/log/entry.ts'])
+    expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/products/store/log/entry.ts'])
   })
 })
 
@@ -169,7 +169,7 @@ describe('only one module writes the entries of a store', () => {
 
   it.each([
     ['streams/shards/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
-    ['streams/shards/a.ts', "import { reduceEntry } from '../../src/store/log/entry.js'"],
+    ['streams/shards/a.ts', "import { reduceEntry } from '../../src/products/store/log/entry.js'"],
     ['streams/store/a.ts', "propose(encodeUtf8(toJson({ _tag: 'Register' })))"],
     ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
   ])('a violation is detected: %s has %s', (path, text) => {
@@ -178,7 +178,8 @@ describe('only one module writes the entries of a store', () => {
 })
 
 describe('the code of the store', () => {
-  const store = (): ReadonlyArray<Source> => sourcesIn('src/values', 'src/store', 'streams/store', 'streams/react')
+  const store = (): ReadonlyArray<Source> =>
+    sourcesIn('src/values', 'src/products/store', 'streams/products/store', 'streams/products/store/react')
 
   it('declares and assigns one thing at a time', () => {
     expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])
@@ -271,7 +272,7 @@ describe('the modules behind an entry', () => {
 
   it.each(['index', 'core', 'lab', 'sinks', 'testingInBrowsers'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
     const paths = reachedFrom(`streams/${entry}.ts`).map(({ path }) => path)
-    const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
+    const store = paths.filter((path) => isIn(path, 'src/products/kv', 'streams/products/kv', 'streams/kv.ts'))
     expect(store).toEqual([])
     expect(packages(`streams/${entry}.ts`)).not.toContain('sorted-btree')
   })

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { logIndex, maxTerm, maxTermLead } from '../../src/raft/ids.js'
 import { Message } from '../../src/raft/messages.js'
-import { message as honestMessage } from './network/arbitraries.js'
+import { message as honestMessage } from '../network/arbitraries.js'
 import { hostileMessage, meetHostile, serversInEveryRole } from './hostileMessages.js'
 import type { Server } from '../../src/raft/state/server.js'
 import {

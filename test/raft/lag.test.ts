@@ -7,9 +7,9 @@ import { hearsLeader } from '../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { step } from '../../src/raft/step.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { timeLimit } from '../../streams/raft/network/timeLimit.js'
-import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
-import { checkpointOf, stateIn } from '../../streams/recorder/checkpoint.js'
+import { timeLimit } from '../../streams/network/timeLimit.js'
+import { electionTimer } from '../../streams/sinks/electionTimer.js'
+import { checkpointOf, stateIn } from '../../streams/replica/recorder/checkpoint.js'
 import { after, appendEntries, armElectionTimer, follower, heartbeatDue, leader, n2, on, received, transferRequested } from './servers.js'
 
 const lag = (lagMs: number): RaftEvent => ({ _tag: 'LagChanged', lagMs })

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { lastValueFrom, toArray } from 'rxjs'
-import { memorySink } from '../../streams/open/archive/memorySink.js'
-import { openArchive } from '../../streams/open/archive/openArchive.js'
+import { memorySink } from '../../streams/products/store/archive/memorySink.js'
+import { openArchive } from '../../streams/products/store/archive/openArchive.js'
 import type { Table } from '../../streams/store.js'
 
 /* The stored archive has a change in parts, a declined command, a restart and a migration. Never write it anew. */

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { firstValueFrom, NEVER, type Observable } from 'rxjs'
 import { createRaft, json, memoryNetwork, scanMachine } from '../../streams/index.js'
-import { createKvServer } from '../../streams/kv/server/kvServer.js'
-import { diskState } from '../../streams/kv/disk/diskState.js'
+import { createKvServer } from '../../streams/products/kv/server/kvServer.js'
+import { diskState } from '../../streams/products/kv/disk/diskState.js'
 import { diskStorage, type OpenError, openRaft, openStore } from '../../streams/node.js'
 import { createStore } from '../../streams/store.js'
-import { writeFiles } from '../raft/storage/directoryText.js'
-import { found, temporaryDirectory } from '../raft/storage/support.js'
+import { writeFiles } from '../storage/directoryText.js'
+import { found, temporaryDirectory } from '../storage/support.js'
 
 const sum = scanMachine((total: number, n: number) => total + n, 0)
 const partsOn = (data: string) => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: diskStorage(data) })

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs'
 import { z } from 'zod'
 import { directorySink, openArchive, openStore, type ReplicaOptions, restoreReplica } from '../../streams/node.js'
-import { contentsIn } from '../../streams/open/backup/format.js'
-import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
+import { contentsIn } from '../../streams/replica/backup/format.js'
+import { inMemory } from '../../streams/storage/disk/largeBytes.js'
 import { slice, table } from '../../streams/store.js'
-import { internalsOfStore } from '../../streams/store/internals.js'
-import { writeFiles } from '../raft/storage/directoryText.js'
-import { MemoryMap } from '../raft/storage/map/memoryMap.js'
+import { internalsOfStore } from '../../streams/products/store/internals.js'
+import { writeFiles } from '../storage/directoryText.js'
+import { MemoryMap } from '../storage/map/memoryMap.js'
 
 /*
  * The release 916c1d61 wrote 916c1d61-restored.txt, with the slice below. It restored a backup with the pass a, so its

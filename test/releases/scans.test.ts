@@ -6,7 +6,7 @@ import { filter, firstValueFrom, skip } from 'rxjs'
 import { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
 import { openRaft, restoreReplica } from '../../streams/node.js'
-import { writeFiles } from '../raft/storage/directoryText.js'
+import { writeFiles } from '../storage/directoryText.js'
 import { present } from '../../streams/base/rx/present.js'
 
 /*

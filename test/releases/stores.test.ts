@@ -21,15 +21,15 @@ import {
   table,
   tableFrom,
 } from '../../streams/store.js'
-import { database, write } from '../../streams/store/page/offline/database.js'
-import { internalsOfStore } from '../../streams/store/internals.js'
+import { database, write } from '../../streams/products/store/page/offline/database.js'
+import { internalsOfStore } from '../../streams/products/store/internals.js'
 import { isTable } from '../../src/values/tableInternals.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { lockAsBrowsersDo } from '../base/browser/locks.js'
-import { writeFiles } from '../raft/storage/directoryText.js'
-import { wireTap } from '../store/serve/app.js'
-import { until } from '../store/serve/cluster.js'
-import { emptyDatabases } from '../store/serve/databases.js'
+import { writeFiles } from '../storage/directoryText.js'
+import { wireTap } from '../products/store/serve/app.js'
+import { until } from '../products/store/serve/cluster.js'
+import { emptyDatabases } from '../products/store/serve/databases.js'
 
 /*
  * The release 8c9c6284 wrote 8c9c6284-store.txt, with the slice below:

@@ -6,7 +6,7 @@ import { createRaft, defaultClock, json, memoryNetwork, memoryStorage, realClock
 import { createClient, createKvServer, memoryTransport } from '../../streams/kv.js'
 import { createStore } from '../../streams/store.js'
 import { inVirtualTime, marbles, transcript } from '../../streams/testing.js'
-import { counter } from '../store/cluster.js'
+import { counter } from '../products/store/cluster.js'
 
 const ids = ['n1', 'n2', 'n3']
 const roles = { f: 'Follower', c: 'Candidate', L: 'Leader' }

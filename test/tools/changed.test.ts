@@ -23,7 +23,7 @@ const changed = (kind: string, since?: string) =>
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'rxraft-changed-'))
   run('git', ['init'])
-  const tests = ['top', 'log/a', 'log/quick', 'log/long', 'log/deep/b', 'e2e/c', 'scan/d', 'raft/scan/e', 'tools/f']
+  const tests = ['top', 'log/a', 'log/quick', 'log/long', 'log/deep/b', 'e2e/c', 'products/store/query/d', 'tools/f']
   for (const path of [...tests.map((name) => `test/${name}.test.ts`), 'marbles/g.test.ts', 'src/log/old.ts']) write(path, 'first')
   write('test/quick.txt', 'test/log/quick.test.ts\n')
   write('test/release.txt', 'test/log/long.test.ts\n')
@@ -37,7 +37,7 @@ it.each([
   ['streams/log/without/tests/x.ts', ['test/log/a.test.ts']],
   ['test/log/deep/helper.ts', ['test/log/deep/b.test.ts']],
   ['src/x.ts', ['test/top.test.ts']],
-  ['src/scan/x.ts', ['test/raft/scan/e.test.ts', 'test/scan/d.test.ts']],
+  ['streams/products/store/react/x.ts', ['test/products/store/query/d.test.ts', 'test/top.test.ts']],
   ['marbles/elections.txt', ['marbles/g.test.ts']],
   ['test/e2e/helper.ts', []],
   ['test/e2e/c.test.ts', ['test/e2e/c.test.ts']],

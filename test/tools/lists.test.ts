@@ -16,10 +16,10 @@ const quick = readFileSync('test/quick.txt', 'utf8').trim().split(/\s+/)
 it.each([
   'test/raft/rules/section-5.3.test.ts',
   'marbles/scenarios.test.ts',
-  'test/lab/lab.test.ts',
-  'test/store/dispatch/dispatch.test.ts',
-  'test/store/serve/pages.test.ts',
-  'test/kv/server/kvServer.test.ts',
+  'test/products/lab/lab.test.ts',
+  'test/products/store/dispatch/dispatch.test.ts',
+  'test/products/store/serve/pages.test.ts',
+  'test/products/kv/server/kvServer.test.ts',
   'test/project/mainPaths.test.ts',
 ])('npm test runs %s', (path) => {
   expect(quick).toContain(path)

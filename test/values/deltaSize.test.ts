@@ -5,7 +5,7 @@ import { fromJson, stateToJson } from '../../src/values/json.js'
 import { applyDelta, type Delta, deltaOf } from '../../src/values/delta.js'
 import { slice, table } from '../../streams/store.js'
 import { seeded } from '../../streams/testing/random.js'
-import { pureStore } from '../../streams/testing/store/pureStore.js'
+import { pureStore } from '../../streams/products/store/testing/pureStore.js'
 
 /** The length of the delta in the log. */
 const loggedLength = (before: unknown, after: unknown, logFormat = 5) => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { newestRules, RootReducer } from '../../src/store/reduce/rootReducer.js'
+import { newestRules, RootReducer } from '../../src/products/store/reduce/rootReducer.js'
 import { answer, shallow, slice, table, tableFrom } from '../../streams/store.js'
-import { validQueryKey } from '../../streams/store/read/queryError.js'
+import { validQueryKey } from '../../streams/products/store/read/queryError.js'
 import { sameValue } from '../../streams/testing/checkers/answers.js'
-import { counter, storeCluster } from '../store/cluster.js'
+import { counter, storeCluster } from '../products/store/cluster.js'
 
 const instant = (ms: number) => Temporal.Instant.fromEpochMilliseconds(ms)
 const advice = ' (write its epochMilliseconds)'

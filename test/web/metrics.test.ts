@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Dashboard, StatusMetrics, Member } from '../../streams/kv/dashboard/state.js'
-import { Histogram } from '../../streams/raft/server/metrics/durations.js'
+import type { Dashboard, StatusMetrics, Member } from '../../streams/products/kv/dashboard/state.js'
+import { Histogram } from '../../streams/server/metrics/durations.js'
 import { barsOf, behind, groupsIn, leaderIn, type Moment, remembered, scaleTop, together, within } from '../../web/dashboard/metrics.js'
 import { addressOf, hexOf, cursorAfter, textOf } from '../../web/dashboard/keys.js'
 

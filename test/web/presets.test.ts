@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { existsSync } from 'node:fs'
 import { nodeId } from '../../src/raft/ids.js'
-import { utf8 } from '../../streams/raft/wire/codec.js'
+import { utf8 } from '../../streams/wire/codec.js'
 import { Session } from '../../web/playground/session.js'
 import { scriptFor, presets } from '../../web/playground/presets.js'
 

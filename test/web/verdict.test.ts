@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Dashboard, Member, StatusMetrics } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard, Member, StatusMetrics } from '../../streams/products/kv/dashboard/state.js'
 import { verdictOf } from '../../web/dashboard/verdict.js'
 
 /**

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import { Charts } from './charts.js'
 import { Events } from './events.js'
 import { commitsIn, groupsIn, type Moment, remembered } from './metrics.js'

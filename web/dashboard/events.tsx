@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { Note } from '../../streams/kv/dashboard/event.js'
+import type { Note } from '../../streams/products/kv/dashboard/event.js'
 import { Panel } from '../look/panel.js'
 
 const timeOf = (at: number): string => new Date(at).toLocaleTimeString('en-GB')

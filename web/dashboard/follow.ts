@@ -1,4 +1,4 @@
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import { sseReader } from '../../streams/base/http/sse.js'
 import { heard } from './heard.js'
 import { messageOf } from './message.js'

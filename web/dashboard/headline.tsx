@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks'
-import { count, size } from '../../streams/api/eventLog/format.js'
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import { count, size } from '../../streams/products/kv/eventLog/format.js'
+import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import { groupOfPage, pageOfStore } from './links.js'
 import { groupsIn, keysIn, leaderIn, sum } from './metrics.js'
 import { Summary, type Totals } from './summary.js'

@@ -1,5 +1,5 @@
 import { applyPatches, enablePatches, type Patch } from 'immer'
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import type { ServerSentEvent } from '../../streams/base/http/sse.js'
 
 /** The dashboard after an event of `/v1/dashboard`: the whole state, or patches for the one before. */

@@ -1,4 +1,4 @@
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 
 /** The page of a group is at `groups/2/` of each machine; that of the machine is above it. */
 const ofGroup = /groups\/(\d+)\/$/.exec(location.pathname)

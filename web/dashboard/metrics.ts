@@ -1,5 +1,5 @@
-import type { Dashboard, Group, Member, Vitals } from '../../streams/kv/dashboard/state.js'
-import type { Durations } from '../../streams/raft/server/metrics/durations.js'
+import type { Dashboard, Group, Member, Vitals } from '../../streams/products/kv/dashboard/state.js'
+import type { Durations } from '../../streams/server/metrics/durations.js'
 
 /** The leader of the highest term among those that answer. An old leader may not know yet that it leads no more. */
 export const leaderIn = <M extends Member<Vitals>>({ members }: { readonly members: ReadonlyArray<M> }): M | null =>

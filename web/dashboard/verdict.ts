@@ -1,5 +1,5 @@
-import { counted } from '../../streams/api/eventLog/format.js'
-import type { Dashboard, Group } from '../../streams/kv/dashboard/state.js'
+import { counted } from '../../streams/products/kv/eventLog/format.js'
+import type { Dashboard, Group } from '../../streams/products/kv/dashboard/state.js'
 import { groupsIn, leaderIn } from './metrics.js'
 
 /** `Degraded`: all keys are served, but an operator should look. `Unavailable`: some keys are not served. */

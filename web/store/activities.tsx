@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { count } from '../../streams/api/eventLog/format.js'
-import { type Activity, type Overview, unknownReducer } from '../../streams/open/admin/dashboard.js'
+import { count } from '../../streams/products/kv/eventLog/format.js'
+import { type Activity, type Overview, unknownReducer } from '../../streams/replica/admin/dashboard.js'
 import { Histogram, Rate } from '../dashboard/charts.js'
 import { boundText, sum, within } from '../dashboard/metrics.js'
 import { Panel } from '../look/panel.js'

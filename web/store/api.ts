@@ -8,7 +8,7 @@ import {
   type Part,
   type Path,
   type SearchEvent,
-} from '../../streams/open/admin/dashboard.js'
+} from '../../streams/replica/admin/dashboard.js'
 import { messageOf } from '../dashboard/message.js'
 import { authorization } from './token.js'
 

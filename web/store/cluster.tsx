@@ -1,5 +1,5 @@
-import { count, duration } from '../../streams/api/eventLog/format.js'
-import type { Member, Overview } from '../../streams/open/admin/dashboard.js'
+import { count, duration } from '../../streams/products/kv/eventLog/format.js'
+import type { Member, Overview } from '../../streams/replica/admin/dashboard.js'
 import { Rate } from '../dashboard/charts.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { count } from '../../streams/api/eventLog/format.js'
-import { type FeedPage, type LiveCommand, maxShownCommands } from '../../streams/open/admin/dashboard.js'
+import { count } from '../../streams/products/kv/eventLog/format.js'
+import { type FeedPage, type LiveCommand, maxShownCommands } from '../../streams/replica/admin/dashboard.js'
 import { Panel } from '../look/panel.js'
 import { commandsWith, useLatest } from './api.js'
 import { PathLinks } from './pathLinks.js'

@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks'
-import { count, duration, size } from '../../streams/api/eventLog/format.js'
-import { type LastThrow, type Overview, scanReducer } from '../../streams/open/admin/dashboard.js'
+import { count, duration, size } from '../../streams/products/kv/eventLog/format.js'
+import { type LastThrow, type Overview, scanReducer } from '../../streams/replica/admin/dashboard.js'
 import { Summary, type Totals } from '../dashboard/summary.js'
 import { linkTo } from './place.js'
 import { dateOf, timeOf } from './texts.js'

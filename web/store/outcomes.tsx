@@ -1,5 +1,5 @@
-import { count } from '../../streams/api/eventLog/format.js'
-import { type Activity, type Overview, scanReducer } from '../../streams/open/admin/dashboard.js'
+import { count } from '../../streams/products/kv/eventLog/format.js'
+import { type Activity, type Overview, scanReducer } from '../../streams/replica/admin/dashboard.js'
 import { sum } from '../dashboard/metrics.js'
 import { Panel } from '../look/panel.js'
 import { LastError, Runs } from './activities.js'

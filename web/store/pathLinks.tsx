@@ -1,4 +1,4 @@
-import type { Path } from '../../streams/open/admin/dashboard.js'
+import type { Path } from '../../streams/replica/admin/dashboard.js'
 import { dataAt } from './place.js'
 import { keyText } from './texts.js'
 

@@ -1,5 +1,5 @@
 import { fromEvent, map } from 'rxjs'
-import type { Path } from '../../streams/open/admin/dashboard.js'
+import type { Path } from '../../streams/replica/admin/dashboard.js'
 import { type Query, useLatest } from './api.js'
 
 /* The fragment says what the page shows, so each row has a link, and a browser's Back button works. */

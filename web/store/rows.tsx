@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { counted } from '../../streams/api/eventLog/format.js'
-import type { Rows } from '../../streams/open/admin/dashboard.js'
+import { counted } from '../../streams/products/kv/eventLog/format.js'
+import type { Rows } from '../../streams/replica/admin/dashboard.js'
 import type { Query } from './api.js'
 import { dataAt, type Place } from './place.js'
 import { keyText } from './texts.js'

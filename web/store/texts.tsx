@@ -1,4 +1,4 @@
-import type { Path, ShownCommand } from '../../streams/open/admin/dashboard.js'
+import type { Path, ShownCommand } from '../../streams/replica/admin/dashboard.js'
 
 export const timeOf = (at: number | null): string => (at === null ? 'earlier' : new Date(at).toLocaleTimeString('en-GB'))
 

@@ -1,5 +1,5 @@
 import type { ApplyMsg } from '../../../streams/lab.js'
-import { json } from '../../../streams/raft/wire/codec.js'
+import { json } from '../../../streams/wire/codec.js'
 import type { Command } from '../subject.js'
 
 /** The commands that one server has applied, by index. They survive its crashes, so every answer counts. */

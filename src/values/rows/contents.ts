@@ -1,5 +1,5 @@
 import { hasSameItems } from '../../hasSameItems.js'
-import type { TimeSliced } from '../../service/timeSlices.js'
+import type { TimeSliced } from '../../timeSlices.js'
 import { bytesOfText, widthOf } from '../size.js'
 import { bytesOfEntries, entriesOf, type Fields, isDotted, isLeftOut, valueAt } from './entries.js'
 import { buildTree, createPacer, type Lines, linesIn, noLines } from './lines.js'

@@ -1,5 +1,5 @@
 import { decodeUtf8 } from '../../platform.js'
-import type { TimeSliced } from '../../service/timeSlices.js'
+import type { TimeSliced } from '../../timeSlices.js'
 import { lineFeed } from './byteLines.js'
 import { endOf, type Lines, newLeafLength, TreeNode, treeOfLeaves } from './lines.js'
 

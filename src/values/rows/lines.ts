@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../service/timeSlices.js'
+import type { TimeSliced } from '../../timeSlices.js'
 
 /**
  * Sorted lines of text, as an immutable B+ tree. Tables keep their rows and their indexes in it.

@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../service/timeSlices.js'
+import type { TimeSliced } from '../../timeSlices.js'
 import { buildTree, createPacer, flat, type Lines } from './lines.js'
 
 /** The tree of lines that come in any order, some for each item. */

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { encodeUtf8 } from '../../../src/platform.js'
-import { type Key, key, keyOfBytes } from '../../../src/service/key.js'
+import { type Key, key, keyOfBytes } from '../../../src/products/service/key.js'
 
 /** A sentence that says why a part of a URL is wrong. */
 export type BadText = string

@@ -1,5 +1,5 @@
 import type { OperatorFunction } from 'rxjs'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 import { bounded } from './bounded.js'
 import { checking, type CheckOf, type Violation } from './checker.js'
 import { committedStays } from './committedStays.js'

@@ -1,5 +1,5 @@
 import { Observable, type OperatorFunction } from 'rxjs'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { movedBy } from './moved.js'
 import { ClusterRecord } from './record.js'

@@ -1,4 +1,4 @@
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 
 /**
  * The parts of a server that a step changed, as bits. A check sees only the steps that changed its parts.

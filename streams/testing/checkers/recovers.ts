@@ -1,4 +1,4 @@
-import { defaultTuning } from '../../raft/server/options/options.js'
+import { defaultTuning } from '../../server/options/options.js'
 import { checkLimits } from '../limit.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 
 interface Vote {
   readonly castAt: number

@@ -2,7 +2,7 @@ import { type LogIndex, logIndex, messageSeq, type NodeId, term } from '../../..
 import type { Message } from '../../../src/raft/messages.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, noopEntry } from '../../../src/raft/state/entry.js'
-import { defaultTuning } from '../../raft/server/options/options.js'
+import { defaultTuning } from '../../server/options/options.js'
 import { snapshotBytes } from './values.js'
 
 const commandBytes = 300_000

@@ -6,7 +6,7 @@ import { type Configuration, votersOnly } from '../../../src/raft/state/configur
 import type { Run } from '../../../src/raft/state/runs.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { messageOf } from '../../../src/thrown.js'
-import type { Network, NetworkEvent } from '../../raft/network/network.js'
+import type { Network, NetworkEvent } from '../../network/network.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { numbered } from './everyMessage.js'

@@ -1,5 +1,5 @@
 import { race } from 'rxjs'
-import type { OpenStorage, StorageError } from '../../raft/storage/storage.js'
+import type { OpenStorage, StorageError } from '../../storage/storage.js'
 import { range } from './storageScenarios.js'
 import { type StorageTests, writeHistoryOf } from './storageTests.js'
 import { errorOf, type StorageUse } from './storageTrial.js'

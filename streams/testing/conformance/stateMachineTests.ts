@@ -1,6 +1,6 @@
 import { concat, type ObservableInput, throwError } from 'rxjs'
 import { type LogIndex, logIndex, term } from '../../../src/raft/ids.js'
-import type { DurableStateMachine, OpenStateMachine, Pieces } from '../../raft/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine, OpenStateMachine, Pieces } from '../../stateMachine/durableStateMachine.js'
 import type { StateMachineConformance, StateMachineTrial } from './stateMachineTrial.js'
 import { iterate } from '../../base/rx/iterable.js'
 import { holds, same } from './testIt.js'

@@ -1,5 +1,5 @@
 import type { ObservableInput } from 'rxjs'
-import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine } from '../../stateMachine/durableStateMachine.js'
 
 /**
  * A new state machine for one test of `stateMachineConformance`.

@@ -1,7 +1,7 @@
 import { from } from 'rxjs'
 import { type Incarnation, nodeId, snapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
-import type { OpenStorage } from '../../raft/storage/storage.js'
+import type { OpenStorage } from '../../storage/storage.js'
 import { range, storageScenarios } from './storageScenarios.js'
 import { type Batch, type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
 import { isState, type StorageUse, summarizeEntry } from './storageTrial.js'

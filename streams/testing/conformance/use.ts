@@ -1,7 +1,7 @@
 import { AsyncSubject, defaultIfEmpty, from, lastValueFrom, type Observable, type ObservableInput, Subscription } from 'rxjs'
 import type { Persist, SnapshotPointer } from '../../../src/raft/effect.js'
 import { snapshotRef } from '../../../src/raft/ids.js'
-import type { OpenStorage } from '../../raft/storage/storage.js'
+import type { OpenStorage } from '../../storage/storage.js'
 import { piecesOf } from './values.js'
 
 /* Uses a storage as a server does, with each step as a promise. */
@@ -26,7 +26,7 @@ export const opened = <Open = OpenStorage>(storage: { open(): ObservableInput<Op
     lifetime.add(from(storage.open()).subscribe({ next: (open) => resolve({ open, abandon, failure$ }), error }))
   })
 
-/** Stores it in pieces, one after another, as `streams/raft/storage/snapshotStore.ts` does. */
+/** Stores it in pieces, one after another, as `streams/storage/snapshotStore.ts` does. */
 export const store = async ({ snapshots }: OpenStorage, pointer: SnapshotPointer, pieceBytes?: number): Promise<void> => {
   for (const piece of piecesOf(pointer, pieceBytes)) await done(snapshots.store(piece))
 }

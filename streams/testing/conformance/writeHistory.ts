@@ -4,7 +4,7 @@ import { logIndex, nodeId, snapshotRef, term } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LogBase } from '../../../src/raft/state/log.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
-import { afterWrite, recordsOf } from '../../raft/storage/memory/writes.js'
+import { afterWrite, recordsOf } from '../../storage/memory/writes.js'
 import { command, hardState, persist, snapshotBytes } from './values.js'
 
 export type Batch = ReadonlyArray<Persist>

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 import type { Marble } from './legend.js'
 
 /** What a server, its network, its disk, its state machine or its clients did. */

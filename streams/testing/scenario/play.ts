@@ -1,6 +1,6 @@
 import { type NodeId } from '../../../src/raft/ids.js'
-import { memoryNetwork, type MemoryNetwork } from '../../raft/network/memory/memoryNetwork.js'
-import type { Storage } from '../../raft/storage/storage.js'
+import { memoryNetwork, type MemoryNetwork } from '../../network/memory/memoryNetwork.js'
+import type { Storage } from '../../storage/storage.js'
 import { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { allChecks } from '../checkers/all.js'
 import { Checks } from '../checkers/checker.js'

@@ -1,9 +1,9 @@
 import { map, type ObservableInput, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import { createWiredRaft, type Raft } from '../../raft/server/createRaft.js'
-import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
-import type { Snapshot } from '../../raft/storage/storage.js'
-import { utf8 } from '../../raft/wire/codec.js'
+import { createWiredRaft, type Raft } from '../../server/createRaft.js'
+import type { StateMachine } from '../../stateMachine/stateMachine.js'
+import type { Snapshot } from '../../storage/storage.js'
+import { utf8 } from '../../wire/codec.js'
 import type { Seen } from './happening.js'
 import type { Program, ServerParts } from './player.js'
 

@@ -4,7 +4,7 @@ import { voterSets } from '../../../src/raft/state/configuration.js'
 import { commonPrefix } from '../../../src/raft/state/log.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { linkIn } from '../words.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 import type { Happening } from './happening.js'
 import type { Marble, Marbles } from './legend.js'
 

@@ -1,5 +1,5 @@
 import { from, Observable } from 'rxjs'
-import type { Network } from '../../raft/network/network.js'
+import type { Network } from '../../network/network.js'
 
 /** One server, from a start to a crash. Its timers end with it, so a job can stop between two awaits. */
 export interface ServerProcess {

@@ -1,6 +1,6 @@
 import { byCodeUnit, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
-import { defaultTuning, tuned, type Tuning } from '../../raft/server/options/options.js'
+import { defaultTuning, tuned, type Tuning } from '../../server/options/options.js'
 import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
 import { type Lists, listsIn } from './lists.js'

@@ -1,6 +1,6 @@
 import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { Applied } from '../../raft/stateMachine/stateMachine.js'
+import type { Applied } from '../../stateMachine/stateMachine.js'
 import { SameAnswers } from '../checkers/answers.js'
 import { type Acknowledged, ClientView } from '../checkers/clientView.js'
 import { sameBytes } from '../checkers/logMatching.js'

@@ -1,5 +1,5 @@
 import type { Configuration, Member } from '../../../src/raft/state/configuration.js'
-import type { Membership } from '../../raft/server/contract/membershipRequest.js'
+import type { Membership } from '../../server/contract/membershipRequest.js'
 
 /** A newcomer. The leader can learn the name of its disk from the first answer. */
 export interface Newcomer {

@@ -1,7 +1,7 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { fn, optional } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
-import { tuned } from '../../raft/server/options/options.js'
+import { tuned } from '../../server/options/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'
 import type { PlannedRound } from './plan.js'

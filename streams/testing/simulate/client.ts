@@ -1,6 +1,6 @@
 import type { Observable, Subscription } from 'rxjs'
-import type { ProposalProgress } from '../../raft/sinks/proposal.js'
-import type { ReadEnding } from '../../raft/sinks/reading.js'
+import type { ProposalProgress } from '../../sinks/proposal.js'
+import type { ReadEnding } from '../../sinks/reading.js'
 import { seeded } from '../random.js'
 import type { SimulationContext } from './context.js'
 import { oneOf, whole } from './random.js'

@@ -1,4 +1,4 @@
-import type { Tuning } from '../../raft/server/options/options.js'
+import type { Tuning } from '../../server/options/options.js'
 import { oneOf, type Range } from './random.js'
 
 /** The speed of disks and networks without faults. */

@@ -1,6 +1,6 @@
 import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
-import type { Membership } from '../../raft/server/contract/membershipRequest.js'
+import type { Membership } from '../../server/contract/membershipRequest.js'
 import type { Checks } from '../checkers/checker.js'
 
 /** A machine, as the members of a group know it: by its name and its present disk. */

@@ -1,7 +1,7 @@
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Role } from '../../../src/raft/state/role.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 import { ordinalOf } from './names.js'
 import type { TraceHash } from './traceHash.js'
 

@@ -1,5 +1,5 @@
 import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
-import type { Storage } from '../../raft/storage/storage.js'
+import type { Storage } from '../../storage/storage.js'
 import type { Range } from './random.js'
 import type { Gate } from './gate.js'
 

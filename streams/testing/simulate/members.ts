@@ -1,6 +1,6 @@
 import type { Member, Simple } from '../../../src/raft/state/configuration.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { Membership } from '../../raft/server/contract/membershipRequest.js'
+import type { Membership } from '../../server/contract/membershipRequest.js'
 import { halvesOf } from '../checkers/majority.js'
 import type { MachineOfGroup, SimulatedGroup } from './group.js'
 

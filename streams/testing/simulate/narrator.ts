@@ -1,5 +1,5 @@
 import { printEvent, printServer } from '../../../src/raft/print.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 
 /** The number of last steps that are logged in detail. */
 const keptSteps = 60

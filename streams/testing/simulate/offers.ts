@@ -1,5 +1,5 @@
 import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
-import type { Codec } from '../../raft/wire/codec.js'
+import type { Codec } from '../../wire/codec.js'
 import type { Committed } from '../checkers/record.js'
 import type { Window } from '../checkers/window.js'
 import type { BrokenProperty } from './violation.js'

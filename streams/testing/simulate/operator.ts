@@ -1,4 +1,4 @@
-import type { MembershipProgress } from '../../raft/sinks/membershipProgress.js'
+import type { MembershipProgress } from '../../sinks/membershipProgress.js'
 import { type OperatorChange, isAsAsked, type Newcomer } from './change.js'
 import { hasLostDisk, latestMembers, leavesMajority, outsiders } from './members.js'
 import type { SimulatedCluster } from './simulatedCluster.js'

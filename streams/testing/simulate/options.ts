@@ -1,5 +1,5 @@
-import type { Inspection } from '../../raft/loop/run.js'
-import type { Tuning } from '../../raft/server/options/options.js'
+import type { Inspection } from '../../loop/run.js'
+import type { Tuning } from '../../server/options/options.js'
 import type { FaultName } from './faults/index.js'
 import type { MakeDisk } from './machineDisk.js'
 import type { SimulatedOperation } from './operation.js'

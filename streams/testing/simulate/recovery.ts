@@ -1,5 +1,5 @@
 import { logIndex } from '../../../src/raft/ids.js'
-import { defaultTuning } from '../../raft/server/options/options.js'
+import { defaultTuning } from '../../server/options/options.js'
 import { isSame } from '../checkers/logMatching.js'
 import { isFollowed } from '../checkers/recovers.js'
 import { bringingBack } from './operator.js'

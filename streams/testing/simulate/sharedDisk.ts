@@ -1,5 +1,5 @@
 import type { ObservableInput } from 'rxjs'
-import type { OpenStorage } from '../../raft/storage/storage.js'
+import type { OpenStorage } from '../../storage/storage.js'
 import type { DiskFaults, DiskOwner, MachineDisk } from './machineDisk.js'
 
 /**

@@ -1,4 +1,4 @@
-import type { RaftOptions } from '../../raft/server/options/options.js'
+import type { RaftOptions } from '../../server/options/options.js'
 import { seeded } from '../random.js'
 import { checkOptions } from './checkOptions.js'
 import { oneOf, seedsFrom } from './random.js'

@@ -1,4 +1,4 @@
-import { defaultTuning } from '../../raft/server/options/options.js'
+import { defaultTuning } from '../../server/options/options.js'
 import { oneOf } from './random.js'
 import { longestMs, settleDown, within } from './recovery.js'
 import type { SimulatedCluster } from './simulatedCluster.js'

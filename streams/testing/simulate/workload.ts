@@ -1,8 +1,8 @@
 import type { ObservableInput } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
-import type { Snapshot } from '../../raft/storage/storage.js'
-import type { Codec } from '../../raft/wire/codec.js'
+import type { StateMachine } from '../../stateMachine/stateMachine.js'
+import type { Snapshot } from '../../storage/storage.js'
+import type { Codec } from '../../wire/codec.js'
 import type { Model } from '../linearizability/model.js'
 
 /**

@@ -1,6 +1,6 @@
 import type { Message } from '../../../src/raft/messages.js'
 import { isOfNextTerm } from '../../../src/raft/rules/allServers.js'
-import type { Inspection } from '../../raft/loop/run.js'
+import type { Inspection } from '../../loop/run.js'
 
 /**
  * A step in the words of raft.tla (Ongaro's specification), in the order in which the actions happen. A step has each

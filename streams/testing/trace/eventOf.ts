@@ -6,7 +6,7 @@ import type { LogBase } from '../../../src/raft/state/log.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { defaultSettings } from '../../../src/raft/settings.js'
-import { unknownBytes } from '../../recorder/masked.js'
+import { unknownBytes } from '../../replica/recorder/masked.js'
 import type { TraceEntry, TraceEvent, TraceEventOf, TraceMessage } from './line.js'
 
 /*

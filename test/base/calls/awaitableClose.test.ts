@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { firstValueFrom } from 'rxjs'
 import { createRaft, leaderAmong, memoryNetwork, memoryStorage, scanMachine } from '../../../streams/index.js'
 import { openStore } from '../../../streams/node.js'
-import { last } from '../../kv/server/cluster.js'
+import { last } from '../../products/kv/server/cluster.js'
 import { offlinePage, plainCluster, storeCluster, sum } from './scenes.js'
 
 const ids = ['n1', 'n2', 'n3']

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { defer, interval, mergeMap, range, retry, Subject, type Subscription, take } from 'rxjs'
 import { type CallError, isCallError } from '../../../streams/index.js'
 import { ClientError } from '../../../streams/kv.js'
-import { last, record } from '../../kv/server/cluster.js'
+import { last, record } from '../../products/kv/server/cluster.js'
 import { type AnyCall, plainCluster, scanCluster, scenes, storeCluster, sum } from './scenes.js'
 
 let lines: string[] = []

@@ -3,7 +3,7 @@ import type { WaitOptions } from '../../../streams/base/abort.js'
 import type { Call } from '../../../streams/base/calls/awaitable.js'
 import { createRaft, json, memoryStorage, type RaftOptions, scanMachine, type ScanServer } from '../../../streams/index.js'
 import { connectStore, createStore, decline, slice } from '../../../streams/store.js'
-import { last } from '../../kv/server/cluster.js'
+import { last } from '../../products/kv/server/cluster.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
 
 const ids = ['n1', 'n2', 'n3']

@@ -8,7 +8,7 @@ import { bugReporter } from '../../../streams/base/http/bugs.js'
 import type { Handle } from '../../../streams/base/http/pipelining.js'
 import { scoped, subscribeFor } from '../../../streams/base/http/requestScope.js'
 import { writeChunks } from '../../../streams/base/http/writeChunks.js'
-import { ask, errorOf } from '../../api/rest/httpCluster.js'
+import { ask, errorOf } from '../../products/kv/rest/httpCluster.js'
 
 const bug = (): never => {
   throw new Error('a bug')

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { BehaviorSubject } from 'rxjs'
 import type { HttpAnswer } from '../../../streams/base/http/answer.js'
 import { byteBudget } from '../../../streams/base/http/byteBudget.js'
-import type { HttpContext } from '../../../streams/api/rest/httpContext.js'
+import type { HttpContext } from '../../../streams/products/kv/rest/httpContext.js'
 import { reply } from '../../../streams/base/http/send.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 

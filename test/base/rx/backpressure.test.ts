@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { bufferCount, concatMap, lastValueFrom, map, NEVER, type Observable, of, range, share, tap, throwError, timer } from 'rxjs'
 import { concatMapWithBackpressure, iterate } from '../../../streams/index.js'
-import { alone, seen } from '../../raft/server/cluster.js'
+import { alone, seen } from '../../server/cluster.js'
 
 const logOf = (length: number) => {
   const { lead, run, scheduler } = alone()

@@ -4,8 +4,8 @@ import { Subject } from 'rxjs'
 import { StatesObservable } from '../../../streams/base/rx/states.js'
 import { scanMachine } from '../../../streams/index.js'
 import { slice, type Table, table } from '../../../streams/store.js'
-import { scanCluster } from '../../raft/scan/cluster.js'
-import { running } from '../../store/cluster.js'
+import { scanCluster } from '../../scan/cluster.js'
+import { running } from '../../products/store/cluster.js'
 
 const mebibyte = new Uint8Array(1 << 20)
 

@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { NEVER, Subject, timer } from 'rxjs'
 import type { Effect } from '../../../src/raft/effect.js'
-import { electionTimer } from '../../../streams/raft/sinks/electionTimer.js'
+import { electionTimer } from '../../../streams/sinks/electionTimer.js'
 import { endTimeSlice } from '../../../streams/base/time/clock.js'
-import { eventLoop } from '../../raft/server/eventLoop.js'
+import { eventLoop } from '../../server/eventLoop.js'
 
 describe('now', () => {
   it('is whole milliseconds, rounded up, and never decreases', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { realClock } from '../../../streams/base/time/clock.js'
 import { defaultClock } from '../../../streams/base/time/defaultClock.js'
 import { type Look, loopWatchOf } from '../../../streams/base/time/loopWatch.js'
-import { eventLoop } from '../../raft/server/eventLoop.js'
+import { eventLoop } from '../../server/eventLoop.js'
 
 describe('the watch of an event loop', () => {
   it('is one for each clock', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { type Notation, scanNotation, storeNotation } from '../../../streams/open/admin/notations.js'
-import { showState } from '../../../streams/open/admin/showState.js'
+import { type Notation, scanNotation, storeNotation } from '../../../streams/replica/admin/notations.js'
+import { showState } from '../../../streams/replica/admin/showState.js'
 
 /** A replica does its other work between two pieces. */
 const piecesAt = async (state: unknown, notation: Notation, ...path: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {

@@ -5,7 +5,7 @@ import { Feed } from '../../../cli/dashboard/feed.js'
 import { following } from '../../../cli/dashboard/following.js'
 import type { Survey } from '../../../cli/dashboard/survey.js'
 import { Patience } from '../../../cli/replicas/patience.js'
-import { plainSockets } from '../../../streams/raft/network/tcp/sockets.js'
+import { plainSockets } from '../../../streams/network/tcp/sockets.js'
 
 afterEach(() => void jest.useRealTimers())
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Search, searchHistory } from '../../../cli/dashboard/history.js'
 import { realClock } from '../../../streams/base/time/clock.js'
-import type { SearchEvent } from '../../../streams/open/admin/dashboard.js'
-import { chooseInventory } from '../../../streams/open/archive/openArchive.js'
+import type { SearchEvent } from '../../../streams/replica/admin/dashboard.js'
+import { chooseInventory } from '../../../streams/products/store/archive/openArchive.js'
 import {
   base,
   begun,
@@ -16,7 +16,7 @@ import {
   sinkWith,
   timeAt,
   whole,
-} from '../../open/archive/recorded.js'
+} from '../../products/store/archive/recorded.js'
 
 const search = async (objects: ReadonlyArray<Packed>, options: Partial<Search> = {}) => {
   const access = { sink: sinkWith(objects), scheduler: realClock }

@@ -21,8 +21,8 @@ import {
   teams,
   timeAt,
   whole,
-} from '../../open/archive/recorded.js'
-import { baseName, filler, segmentName } from '../../open/archive/sortedObjects.js'
+} from '../../products/store/archive/recorded.js'
+import { baseName, filler, segmentName } from '../../products/store/archive/sortedObjects.js'
 import { Site, start, until } from './site.js'
 
 const site = new Site()

@@ -2,7 +2,7 @@ import { afterAll, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
 import { utf8 } from '../../../streams/index.js'
 import { openRaft } from '../../../streams/node.js'
-import { tunedReplica } from '../../../streams/open/options.js'
+import { tunedReplica } from '../../../streams/replica/options.js'
 import { freePorts } from '../../e2e/processes.js'
 import { box, peersAt, Site, start, until } from './site.js'
 

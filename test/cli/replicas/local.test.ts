@@ -2,7 +2,7 @@ import { afterAll, describe, expect, it } from '@jest/globals'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { type LocalPort, localPortFile } from '../../../streams/open/admin/localPort.js'
+import { type LocalPort, localPortFile } from '../../../streams/replica/admin/localPort.js'
 import { box, Site, start } from './site.js'
 
 const site = new Site()

@@ -7,7 +7,7 @@ import { type Codec, json, scanMachine } from '../../../streams/index.js'
 import { openRaft } from '../../../streams/node.js'
 import { decline } from '../../../streams/store.js'
 import { freePorts } from '../../e2e/processes.js'
-import { now } from '../../raft/server/cluster.js'
+import { now } from '../../server/cluster.js'
 import { peersAt, Site, start, until } from './site.js'
 
 jest.setTimeout(30_000)

@@ -2,7 +2,7 @@ import { afterAll, expect, it, jest } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
 import { openStore } from '../../../streams/node.js'
 import { type Migration, slice } from '../../../streams/store.js'
-import { failureText } from '../../../streams/store/jobs/runs.js'
+import { failureText } from '../../../streams/products/store/jobs/runs.js'
 import { freePorts } from '../../e2e/processes.js'
 import { box, peersAt, Site, start, until } from './site.js'
 

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
-import { createKvServer } from '../../../streams/kv/server/kvServer.js'
-import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
-import { spoiling } from '../../service/hashCheck/spoiling.js'
+import { createKvServer } from '../../../streams/products/kv/server/kvServer.js'
+import { diskStorage } from '../../../streams/storage/disk/diskStorage.js'
+import { spoiling } from '../../products/service/hashCheck/spoiling.js'
 import type { Cluster, Setup } from './cluster.js'
 
 export interface Outage extends Setup {

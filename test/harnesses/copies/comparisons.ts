@@ -2,7 +2,7 @@ import type { LogIndex } from '../../../src/raft/ids.js'
 import { areSameBytes } from '../../../src/platform.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
-import type { Inspection } from '../../../streams/raft/loop/run.js'
+import type { Inspection } from '../../../streams/loop/run.js'
 
 /*
  * A request names the entry before its own ones only by index and term. After a revert with memory, two logs can have

@@ -1,5 +1,5 @@
 import { type NodeId, nodeId } from '../../../src/raft/ids.js'
-import type { Packet } from '../../../streams/testing/app/cluster/port.js'
+import type { Packet } from '../../../streams/products/store/simulate/cluster/port.js'
 import { incarnationOf } from '../../../streams/testing/simulate/names.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { emptyVolume, type Memory, Process, type Volume } from './process.js'

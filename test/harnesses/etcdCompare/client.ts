@@ -1,7 +1,7 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2'
 import { Observable } from 'rxjs'
-import { framed, MessageReader } from '../../../streams/api/etcd/framing.js'
-import { Status } from '../../../streams/api/etcd/status.js'
+import { framed, MessageReader } from '../../../streams/products/kv/etcd/framing.js'
+import { Status } from '../../../streams/products/kv/etcd/status.js'
 
 /** A small client of gRPC: it calls methods by their path, with messages as bytes. */
 export class GrpcClient {

@@ -1,4 +1,4 @@
-import type { Header } from '../../../streams/api/etcd/messages/kv.js'
+import type { Header } from '../../../streams/products/kv/etcd/messages/kv.js'
 
 /** How long a comparison may take, in seconds. A lease has so much less time left than it was granted, or nothing. */
 const longestRun = 20_000

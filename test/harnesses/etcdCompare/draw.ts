@@ -1,6 +1,6 @@
-import type { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../streams/api/etcd/messages/kv.js'
-import type { Compare, RequestOp, TxnRequest } from '../../../streams/api/etcd/messages/txn.js'
-import type { WatchRequest } from '../../../streams/api/etcd/messages/watch.js'
+import type { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../streams/products/kv/etcd/messages/kv.js'
+import type { Compare, RequestOp, TxnRequest } from '../../../streams/products/kv/etcd/messages/txn.js'
+import type { WatchRequest } from '../../../streams/products/kv/etcd/messages/watch.js'
 import { call, type Operation } from './operation.js'
 import { noWatch } from './watches.js'
 

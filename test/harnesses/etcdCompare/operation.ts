@@ -1,9 +1,9 @@
-import { headerResponse } from '../../../streams/api/etcd/messages/kv.js'
-import * as kv from '../../../streams/api/etcd/messages/kv.js'
-import * as lease from '../../../streams/api/etcd/messages/lease.js'
-import { txnRequest, txnResponse } from '../../../streams/api/etcd/messages/txn.js'
-import type { WatchRequest } from '../../../streams/api/etcd/messages/watch.js'
-import type { Message, MessageOf } from '../../../streams/api/etcd/protobuf.js'
+import { headerResponse } from '../../../streams/products/kv/etcd/messages/kv.js'
+import * as kv from '../../../streams/products/kv/etcd/messages/kv.js'
+import * as lease from '../../../streams/products/kv/etcd/messages/lease.js'
+import { txnRequest, txnResponse } from '../../../streams/products/kv/etcd/messages/txn.js'
+import type { WatchRequest } from '../../../streams/products/kv/etcd/messages/watch.js'
+import type { Message, MessageOf } from '../../../streams/products/kv/etcd/protobuf.js'
 
 const method = <Request, Response>(service: string, request: Message<Request>, response: Message<Response>) => ({
   service,

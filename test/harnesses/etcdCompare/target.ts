@@ -1,6 +1,6 @@
 import { lastValueFrom, map, of, timeout } from 'rxjs'
-import type { Message } from '../../../streams/api/etcd/protobuf.js'
-import { Status } from '../../../streams/api/etcd/status.js'
+import type { Message } from '../../../streams/products/kv/etcd/protobuf.js'
+import { Status } from '../../../streams/products/kv/etcd/status.js'
 import { GrpcClient } from './client.js'
 import { methods, type Operation } from './operation.js'
 import { Watches } from './watches.js'

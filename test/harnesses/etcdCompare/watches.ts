@@ -6,7 +6,7 @@ import {
   watchRequest,
   watchResponse,
   type WatchResponse,
-} from '../../../streams/api/etcd/messages/watch.js'
+} from '../../../streams/products/kv/etcd/messages/watch.js'
 import type { GrpcClient } from './client.js'
 
 /** From here on, ids belong to the marks. */

@@ -12,22 +12,22 @@ import {
   encodeRequest,
   encodeResult,
   encodeSnapshot,
-} from '../../../src/kv/index.js'
-import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../../streams/kv/batchCodec.js'
+} from '../../../src/products/kv/index.js'
+import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../../streams/products/kv/batchCodec.js'
 import { encodePiece, parameters, splitUrl } from '../../../streams/base/http/path.js'
 import { sseReader } from '../../../streams/base/http/sse.js'
-import { messageIn } from '../../../streams/kv/json/events.js'
-import { jsonOfChange } from '../../../streams/kv/json/items.js'
-import { announcementFrame, readAnnouncement } from '../../../streams/raft/network/tcp/announcement.js'
-import { FrameReader, frameOf, frameType, messageIn as framedMessageIn } from '../../../streams/raft/network/tcp/frame.js'
-import { greetingTo, helloFrame, readGreeting, welcomeFrame } from '../../../streams/raft/network/tcp/greeting.js'
-import { unknownUser } from '../../../streams/raft/network/network.js'
-import { settingsFor, tcpSettings } from '../../../streams/raft/network/tcp/options.js'
-import { closeFrame, readClose } from '../../../streams/raft/network/tcp/refusal.js'
-import { keepAlive, writtenIn } from '../../../streams/raft/network/tcp/keepAlive.js'
-import { admit } from '../../../streams/raft/network/inbound.js'
-import { PageMessage, ServerMessage } from '../../../src/store/page/messages.js'
-import { parseMessage as pageMessageIn } from '../../../streams/store/page/framing.js'
+import { messageIn } from '../../../streams/products/kv/json/events.js'
+import { jsonOfChange } from '../../../streams/products/kv/json/items.js'
+import { announcementFrame, readAnnouncement } from '../../../streams/network/tcp/announcement.js'
+import { FrameReader, frameOf, frameType, messageIn as framedMessageIn } from '../../../streams/network/tcp/frame.js'
+import { greetingTo, helloFrame, readGreeting, welcomeFrame } from '../../../streams/network/tcp/greeting.js'
+import { unknownUser } from '../../../streams/network/network.js'
+import { settingsFor, tcpSettings } from '../../../streams/network/tcp/options.js'
+import { closeFrame, readClose } from '../../../streams/network/tcp/refusal.js'
+import { keepAlive, writtenIn } from '../../../streams/network/tcp/keepAlive.js'
+import { admit } from '../../../streams/network/inbound.js'
+import { PageMessage, ServerMessage } from '../../../src/products/store/page/messages.js'
+import { parseMessage as pageMessageIn } from '../../../streams/products/store/page/framing.js'
 import { toJson } from '../../../src/values/json.js'
 import {
   encodeSegmentHeader,
@@ -37,13 +37,13 @@ import {
   readPacked,
   readPointer,
   writePointer,
-} from '../../../streams/raft/storage/disk/payload.js'
-import { decodeIdentity, encodeIdentity, encodeIdentityCopy } from '../../../streams/raft/storage/disk/identity.js'
-import { entriesByteLength, writeEntries } from '../../../streams/raft/wire/entries.js'
-import { encodeMessage } from '../../../streams/raft/wire/message.js'
-import { aKeyCommand, anyKey, aRequest, aResult, aValue } from '../../kv/arbitraries.js'
-import { message } from '../../raft/network/arbitraries.js'
-import { configuration, incarnation, pointer } from '../../raft/storage/values.js'
+} from '../../../streams/storage/disk/payload.js'
+import { decodeIdentity, encodeIdentity, encodeIdentityCopy } from '../../../streams/storage/disk/identity.js'
+import { entriesByteLength, writeEntries } from '../../../streams/wire/entries.js'
+import { encodeMessage } from '../../../streams/wire/message.js'
+import { aKeyCommand, anyKey, aRequest, aResult, aValue } from '../../products/kv/arbitraries.js'
+import { message } from '../../network/arbitraries.js'
+import { configuration, incarnation, pointer } from '../../storage/values.js'
 
 /** A reader of bytes that another process wrote. Whatever they are, it reads or refuses them, and never throws. */
 export interface Codec {

@@ -11,7 +11,7 @@ import type { Io } from '../../../cli/io.js'
 import { run } from '../../../cli/program.js'
 import { specs } from '../../../cli/specs/all.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { httpMachines } from '../../shards/httpMachines.js'
+import { httpMachines } from '../../products/kv/shards/httpMachines.js'
 import { bodies } from './samples.js'
 import { mangledJson, oneOf, type Random, texts } from './values.js'
 

@@ -1,5 +1,5 @@
-import { framed } from '../../../streams/api/etcd/framing.js'
-import { flags, frame, numbers, preface as greeting } from '../../../streams/api/etcd/http2/frame.js'
+import { framed } from '../../../streams/products/kv/etcd/framing.js'
+import { flags, frame, numbers, preface as greeting } from '../../../streams/products/kv/etcd/http2/frame.js'
 
 /* HTTP/2 written by hand, for what no client would send. */
 

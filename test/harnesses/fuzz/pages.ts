@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { seeded } from '../../../streams/testing/random.js'
-import { counter, todos } from '../../store/cluster.js'
-import { servedCluster } from '../../store/serve/cluster.js'
-import { hello, stranger } from '../../store/serve/sockets.js'
+import { counter, todos } from '../../products/store/cluster.js'
+import { servedCluster } from '../../products/store/serve/cluster.js'
+import { hello, stranger } from '../../products/store/serve/sockets.js'
 import { mangledJson, oneOf } from './values.js'
 
 const register = { _tag: 'Propose', isRetry: false, proof: null, entry: { _tag: 'Register' } }

@@ -1,12 +1,12 @@
 import type { Observable, SchedulerLike } from 'rxjs'
-import type { Answers } from '../../../streams/open/admin/answers.js'
-import type { Administered } from '../../../streams/open/admin/raftAnswers.js'
-import type { ReplicaOptions } from '../../../streams/open/options.js'
-import type { Replica } from '../../../streams/open/replica.js'
-import type { Platform } from '../../../streams/open/runtime.js'
-import type { Raft } from '../../../streams/raft/server/contract/raftServer.js'
-import type { StopReason } from '../../../streams/raft/server/life/stopReason.js'
-import type { WhileLeading } from '../../../streams/raft/server/life/whileLeading.js'
+import type { Answers } from '../../../streams/replica/admin/answers.js'
+import type { Administered } from '../../../streams/replica/admin/raftAnswers.js'
+import type { ReplicaOptions } from '../../../streams/replica/options.js'
+import type { Replica } from '../../../streams/replica/replica.js'
+import type { Platform } from '../../../streams/replica/runtime.js'
+import type { Raft } from '../../../streams/server/contract/raftServer.js'
+import type { StopReason } from '../../../streams/server/life/stopReason.js'
+import type { WhileLeading } from '../../../streams/server/life/whileLeading.js'
 
 /* The application is a shop that sells numbered tickets. It exists as a store and as a scan. */
 

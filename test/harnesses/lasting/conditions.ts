@@ -1,5 +1,5 @@
 import { tap, timer } from 'rxjs'
-import type { MemoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
+import type { MemoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import type { DiskFaults } from '../../../streams/testing/simulate/machineDisk.js'
 import { type Kind, type Release, rightPrice } from './application.js'
 import type { Host } from './host.js'

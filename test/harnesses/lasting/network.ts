@@ -1,7 +1,7 @@
 import { filter } from 'rxjs'
-import { type MemoryNetwork, memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
-import type { Packet } from '../../../streams/testing/app/cluster/port.js'
-import { randomFor, type Run } from '../../../streams/testing/app/runtime/process.js'
+import { type MemoryNetwork, memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
+import type { Packet } from '../../../streams/products/store/simulate/cluster/port.js'
+import { randomFor, type Run } from '../../../streams/testing/runtime/process.js'
 
 const minReportBytes = 32
 

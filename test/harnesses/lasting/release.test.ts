@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import { judgingCode, releaseScenes } from './release.js'
 import { sceneNamed, scenes } from './scenes.js'
 
-const ordinary = new Set(['src/store/table/reads.ts'])
+const ordinary = new Set(['src/products/store/table/reads.ts'])
 
 it('each release check has all single faults, and ten commits share the pairs between them', () => {
   const checks = Array.from({ length: 10 }, (_, i) => releaseScenes(ordinary, `0000000${i}`))

@@ -7,8 +7,8 @@ export const judgingCode = [
   'src/raft/conditions.ts',
   'src/raft/handOver.ts',
   'src/raft/successors.ts',
-  'streams/raft/autopilot/',
-  'streams/raft/server/lead/',
+  'streams/replica/autopilot/',
+  'streams/server/lead/',
 ]
 
 /**

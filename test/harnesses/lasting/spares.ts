@@ -1,4 +1,4 @@
-import { messageByteLength } from '../../../streams/raft/wire/message.js'
+import { messageByteLength } from '../../../streams/wire/message.js'
 import { type Course, observeMs, recover, settleMs, stayHealthy, tolerant } from './courses.js'
 import { promisesTolerance, textOf } from './dashboard.js'
 import { judgeCommits, judgeElections, unless } from './rules.js'

@@ -1,5 +1,5 @@
 import { take } from 'rxjs'
-import type { Process } from '../../../streams/testing/app/runtime/process.js'
+import type { Process } from '../../../streams/testing/runtime/process.js'
 import { oneOf } from '../../../streams/testing/simulate/random.js'
 import { Cluster } from './cluster.js'
 import { Customers } from './customers.js'

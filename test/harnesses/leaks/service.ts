@@ -1,6 +1,6 @@
 import { firstValueFrom, lastValueFrom, type Observable } from 'rxjs'
-import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { everything } from '../../../src/service/key.js'
+import { encodeRequest } from '../../../src/products/kv/requestCodec.js'
+import { everything } from '../../../src/products/service/key.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { kvEtcd } from '../../../streams/etcd.js'
 import { createHost, memoryNetwork, memoryStorage } from '../../../streams/index.js'
@@ -14,7 +14,7 @@ import {
   type ShardedServer,
 } from '../../../streams/kv.js'
 import { httpTransport, kvHttp } from '../../../streams/node.js'
-import { untilSettled } from '../../shards/httpMachines.js'
+import { untilSettled } from '../../products/kv/shards/httpMachines.js'
 import { dashboardTable, etcdTable, get, leaseMs, restTable } from './ports.js'
 import { ids, patient, placesIn, raftRows, untilCompacted } from './replicas.js'
 import {

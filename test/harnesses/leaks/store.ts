@@ -3,7 +3,7 @@ import { WebSocket } from 'ws'
 import { z } from 'zod'
 import { openStore } from '../../../streams/node.js'
 import { connectStore, decline, queryFor, remoteQueries, slice, type StateOf, type Store, table } from '../../../streams/store.js'
-import type { StateReader } from '../../../streams/store/read/stateReader.js'
+import type { StateReader } from '../../../streams/products/store/read/stateReader.js'
 import { serveStore, type StoreListening } from '../../../streams/ws.js'
 import { adminTable, openReplicas, placesIn, raftRows, replicaRows, untilCompacted } from './replicas.js'
 import {

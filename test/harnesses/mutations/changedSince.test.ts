@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { execFileSync } from 'node:child_process'
-import { temporaryDirectory } from '../../raft/storage/support.js'
+import { temporaryDirectory } from '../../storage/support.js'
 import { changedSince } from './changedSince.js'
 
 it('finds the files that are edited or new, and not those that have only moved', () => {

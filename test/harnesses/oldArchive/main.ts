@@ -1,6 +1,6 @@
 import { Option } from 'commander'
 import { count, tool } from '../../../bench/tool.js'
-import { dayMs } from '../../../src/store/archive/writerState.js'
+import { dayMs } from '../../../src/products/store/archive/writerState.js'
 import { runOldArchive } from './run.js'
 
 const sinks = ['bucket', 'directory'] as const

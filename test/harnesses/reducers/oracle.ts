@@ -1,9 +1,9 @@
 import * as t from 'io-ts'
 import { answer, decline, slice, tableFrom } from '../../../streams/store.js'
-import { pureStore } from '../../../streams/testing/store/pureStore.js'
-import { last } from '../../kv/server/cluster.js'
+import { pureStore } from '../../../streams/products/store/testing/pureStore.js'
+import { last } from '../../products/kv/server/cluster.js'
 import { seededRandom } from '../../virtualTime.js'
-import { ids, storeCluster } from '../../store/cluster.js'
+import { ids, storeCluster } from '../../products/store/cluster.js'
 import { compile, copy, type End, newConstants, newPayload, newSlice, runModel } from './model.js'
 import { type Program, randomProgram } from './program.js'
 

@@ -1,10 +1,10 @@
 import { Subscription } from 'rxjs'
-import { kvHttp } from '../../../streams/api/rest/http.js'
-import { createKvServer, type KvServer } from '../../../streams/kv/server/kvServer.js'
-import { createHost } from '../../../streams/raft/host/host.js'
-import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import { createShardedServer, type ShardedServer } from '../../../streams/shards/shardedServer.js'
+import { kvHttp } from '../../../streams/products/kv/rest/http.js'
+import { createKvServer, type KvServer } from '../../../streams/products/kv/server/kvServer.js'
+import { createHost } from '../../../streams/server/host.js'
+import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
+import { createShardedServer, type ShardedServer } from '../../../streams/products/kv/shards/shardedServer.js'
 
 /* The two stores of the comparison. They are in memory, answer HTTP on the loopback, and run on the real clock. */
 

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
-import { startServers } from '../../store/serve/todos/servers.js'
+import { startServers } from '../../products/store/serve/todos/servers.js'
 import type { Site } from './site.js'
 
 let servers: Awaited<ReturnType<typeof startServers>> = []
@@ -93,7 +93,7 @@ const work = async (ann: Page, url: string): Promise<void> => {
   assert.deepEqual(await beside.evaluate('indexedDB.databases()'), [])
 }
 
-/** The todo list in `test/store/serve/todos`: two users, and three servers. */
+/** The todo list in `test/products/store/serve/todos`: two users, and three servers. */
 export const todos: Site = {
   name: 'todos',
   open: async (folder) => {

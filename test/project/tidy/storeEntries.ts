@@ -1,7 +1,7 @@
 import ts from 'typescript'
 import { importsOf, offences, type Source } from './source.js'
 
-const writer = 'src/store/log/entry.ts'
+const writer = 'src/products/store/log/entry.ts'
 
 /** Code outside the store does not know which format is in force. It may read entries, and write one that fits all. */
 const forOutsiders = ['StoreEntry', 'decodeEntry', 'encodeRecoveryEntry']

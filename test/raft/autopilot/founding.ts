@@ -1,6 +1,6 @@
 import { deepStrictEqual as equal, ok } from 'node:assert'
-import type { ReplicaOptions } from '../../../streams/open/options.js'
-import type { AppMachine } from '../../../streams/testing/app/cluster/machine.js'
+import type { ReplicaOptions } from '../../../streams/replica/options.js'
+import type { AppMachine } from '../../../streams/products/store/simulate/cluster/machine.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type ClusterByHand, isReady, writes } from './byHand.js'
 

@@ -1,5 +1,5 @@
 import { ok } from 'node:assert'
-import type { AppMachine } from '../../../streams/testing/app/cluster/machine.js'
+import type { AppMachine } from '../../../streams/products/store/simulate/cluster/machine.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type ClusterByHand, isReady } from './byHand.js'
 

@@ -6,10 +6,10 @@ import { nodeId } from '../../../src/raft/ids.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { createRaft, type StateMachine } from '../../../streams/index.js'
-import { Autopilot } from '../../../streams/raft/autopilot/autopilot.js'
+import { Autopilot } from '../../../streams/replica/autopilot/autopilot.js'
 import { type ClusterRecord, noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
-import { Conditions } from '../../../streams/raft/server/life/conditions.js'
-import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { Conditions } from '../../../streams/server/life/conditions.js'
+import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 
 /** A single replica whose state machine needs 20 ms for a command. `start` keeps its disk. */
 const replica = (leaderNoop = true) => {

@@ -8,7 +8,7 @@ import { type Incarnation, logIndex, messageSeq, nodeId, type NodeId, snapshotRe
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { Follower, Leader, PreCandidate } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Inspection } from '../../../streams/raft/loop/run.js'
+import type { Inspection } from '../../../streams/loop/run.js'
 import { SameAnswers, sameValue } from '../../../streams/testing/checkers/answers.js'
 import { ClientView } from '../../../streams/testing/checkers/clientView.js'
 import {

@@ -5,8 +5,8 @@ import { configurationEntry } from '../../../src/raft/state/entry.js'
 import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { Follower } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { StopReason } from '../../../streams/raft/server/createRaft.js'
-import type { Inspection } from '../../../streams/raft/loop/run.js'
+import type { StopReason } from '../../../streams/server/createRaft.js'
+import type { Inspection } from '../../../streams/loop/run.js'
 import {
   electionSafety,
   noneStops,
@@ -21,7 +21,7 @@ import {
   watchesInOrder,
 } from '../../../streams/testing.js'
 import { follower, type Given, leader } from '../../raft/servers.js'
-import { seen } from '../../raft/server/cluster.js'
+import { seen } from '../../server/cluster.js'
 import { violationsOf } from './checkersExample.js'
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')]

@@ -3,9 +3,9 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, jest } from '@jest/globals'
-import { anonymous, encodeRequest, everything, key, type KvCommand } from '../../../src/kv/index.js'
+import { anonymous, encodeRequest, everything, key, type KvCommand } from '../../../src/products/kv/index.js'
 import { realClock } from '../../../streams/index.js'
-import type { DurableStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine } from '../../../streams/stateMachine/durableStateMachine.js'
 import { stateMachineConformance, type StateMachineTrial } from '../../../streams/testing.js'
 
 type Batch = (write: () => void) => Promise<unknown>
@@ -25,7 +25,7 @@ jest.unstable_mockModule(name, () => ({
     return database
   },
 }))
-const { diskState } = await import('../../../streams/kv/disk/diskState.js')
+const { diskState } = await import('../../../streams/products/kv/disk/diskState.js')
 
 const folder = () => mkdtempSync(join(tmpdir(), 'rxraft-state-'))
 const machineIn = (directory: string) => diskState(directory)({ limits: {}, scheduler: realClock }).stateMachine as DurableStateMachine

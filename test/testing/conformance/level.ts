@@ -1,8 +1,8 @@
 import type { AbstractBatchOperation } from 'abstract-level'
 import { ClassicLevel } from 'classic-level'
-import { levelStorage } from '../../../streams/raft/storage/level/levelStorage.js'
+import { levelStorage } from '../../../streams/storage/level/levelStorage.js'
 import type { StorageConformance } from '../../../streams/testing/conformance/storageConformance.js'
-import { configuration, temporaryDirectory } from '../../raft/storage/support.js'
+import { configuration, temporaryDirectory } from '../../storage/support.js'
 
 /* What `levelStorage` promises. The calls of LevelDB are watched, since its code cannot lose power. */
 

@@ -1,6 +1,6 @@
 import { from, map } from 'rxjs'
 import type { Recovered } from '../../../src/raft/state/server.js'
-import type { OpenStorage, Storage } from '../../../streams/raft/storage/storage.js'
+import type { OpenStorage, Storage } from '../../../streams/storage/storage.js'
 import type { TestIt } from '../../../streams/testing/conformance/testIt.js'
 
 /**

@@ -3,8 +3,8 @@ import type { HardState, SnapshotPointer, StoreSnapshot, Write } from '../../../
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
-import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import type { OpenStorage, Storage } from '../../../streams/raft/storage/storage.js'
+import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
+import type { OpenStorage, Storage } from '../../../streams/storage/storage.js'
 
 const empty = memoryStorage(['n1', 'n2', 'n3']).stored()
 

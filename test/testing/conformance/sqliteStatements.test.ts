@@ -7,7 +7,7 @@ import { from, type Observable, Subscription } from 'rxjs'
 import { type Answer, type Sql, sqlite } from '../../../examples/sqlite/sqlite.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { present } from '../../../streams/base/rx/present.js'
-import type { OpenStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
+import type { OpenStateMachine } from '../../../streams/stateMachine/durableStateMachine.js'
 
 const folder = fs.mkdtempSync(join(tmpdir(), 'rxraft-sqlite-'))
 const open = new Subscription()

@@ -1,8 +1,8 @@
 import { describe, it } from '@jest/globals'
-import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { storageConformance } from '../../../streams/testing/conformance/storageConformance.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { configuration, incarnation } from '../../raft/storage/values.js'
+import { configuration, incarnation } from '../../storage/values.js'
 import { inLevel } from './level.js'
 import { inMemory, onDisk } from './storages.js'
 

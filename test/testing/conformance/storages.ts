@@ -1,14 +1,14 @@
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
-import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../../streams/raft/storage/disk/fileSystem.js'
-import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import { simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
+import { bootstrap } from '../../../streams/storage/disk/bootstrap.js'
+import { diskStorage } from '../../../streams/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../../streams/storage/disk/fileSystem.js'
+import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
+import { simulatedPath } from '../../../streams/storage/simulated/simulatedFiles.js'
 import type { StorageConformance } from '../../../streams/testing/conformance/storageConformance.js'
-import { seededRandom } from '../../raft/storage/lives.js'
-import { ForgetfulDisk } from '../../raft/storage/disk/powerLoss.js'
-import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } from '../../raft/storage/support.js'
+import { seededRandom } from '../../storage/lives.js'
+import { ForgetfulDisk } from '../../storage/disk/powerLoss.js'
+import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } from '../../storage/support.js'
 
 /* The storages of rxraft, and what each promises. */
 

@@ -19,8 +19,8 @@ import {
 import type { Incarnation } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import type { Received } from '../../../streams/raft/network/inbound.js'
-import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
+import type { Received } from '../../../streams/network/inbound.js'
+import type { Network, NetworkEvent } from '../../../streams/network/network.js'
 import { networkConformance } from '../../../streams/testing/conformance/networkConformance.js'
 import { firstFailureOf } from './mistakes.js'
 

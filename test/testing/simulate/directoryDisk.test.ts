@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import { from, lastValueFrom, type Observable } from 'rxjs'
 import type { Persist } from '../../../src/raft/effect.js'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
-import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
-import { SimulatedDirectory } from '../../../streams/raft/storage/simulated/simulatedDirectory.js'
-import { SimulatedFiles, simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
-import type { OpenStorage, StorageError } from '../../../streams/raft/storage/storage.js'
+import { bootstrap } from '../../../streams/storage/disk/bootstrap.js'
+import { SimulatedDirectory } from '../../../streams/storage/simulated/simulatedDirectory.js'
+import { SimulatedFiles, simulatedPath } from '../../../streams/storage/simulated/simulatedFiles.js'
+import type { OpenStorage, StorageError } from '../../../streams/storage/storage.js'
 import { atOnce, decayed } from '../../../streams/testing/simulate/decay.js'
 import { directoryDisk } from '../../../streams/testing/simulate/directoryDisk.js'
 import type { FaultName } from '../../../streams/testing/simulate/faults/index.js'
@@ -14,7 +14,7 @@ import type { DiskFaults, DiskOwner } from '../../../streams/testing/simulate/ma
 import { seeded } from '../../../streams/testing/random.js'
 import { simulate } from '../../../streams/testing/simulate.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { command, configuration, done, hardState, incarnation, persist, withDisk } from '../../raft/storage/support.js'
+import { command, configuration, done, hardState, incarnation, persist, withDisk } from '../../storage/support.js'
 
 const owner: DiskOwner = { id: nodeId('n1'), incarnation: incarnation as Incarnation, members: [nodeId('n1')] }
 const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a'), command(1, 'b')] })

@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import * as fc from 'fast-check'
 import { firstValueFrom, from, merge, toArray } from 'rxjs'
 import { checkedStep } from '../../../src/raft/invariants.js'
-import type { Inspection } from '../../../streams/raft/loop/run.js'
+import type { Inspection } from '../../../streams/loop/run.js'
 import { settle } from '../../../streams/testing/settle.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
 import { fromNdjson, toNdjson, type TraceLine } from '../../../streams/testing/trace/line.js'
@@ -12,7 +12,7 @@ import { fork, record, type Recording, replay } from '../../../streams/testing/t
 import { trace } from '../../../streams/testing/trace/trace.js'
 import { heartbeatDue, proposed, requestVote, received, timeout } from '../../raft/servers.js'
 import { mend, play, schedule, settings } from '../../raft/schedule.js'
-import { cluster as virtualCluster, seen } from '../../raft/server/cluster.js'
+import { cluster as virtualCluster, seen } from '../../server/cluster.js'
 import { tracedCluster } from './runs.js'
 
 const of = (lines: ReadonlyArray<TraceLine>, id: string): Recording => lines.filter((line) => line.id === id)

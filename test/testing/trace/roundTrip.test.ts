@@ -3,11 +3,11 @@ import { either } from 'fp-ts'
 import * as fc from 'fast-check'
 import { of } from 'rxjs'
 import { defaultSettings } from '../../../src/raft/settings.js'
-import type { Raft } from '../../../streams/raft/server/createRaft.js'
+import type { Raft } from '../../../streams/server/createRaft.js'
 import { fromNdjson, toNdjson } from '../../../streams/testing/trace/line.js'
 import { record, type Recording, replay } from '../../../streams/testing/trace/recording.js'
-import { virtualCluster } from '../../kv/server/cluster.js'
-import { cluster, leading } from '../../raft/server/cluster.js'
+import { virtualCluster } from '../../products/kv/server/cluster.js'
+import { cluster, leading } from '../../server/cluster.js'
 
 /** Every recording of a run: one for each start of each server. */
 type Recordings = Recording[]

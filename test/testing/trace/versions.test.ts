@@ -3,7 +3,7 @@ import { newestVersion } from '../../../src/raft/state/version.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
 import type { TraceLine } from '../../../streams/testing/trace/line.js'
 import { lineOf } from '../../../streams/testing/trace/lineOf.js'
-import { cluster, now, type Server } from '../../raft/server/cluster.js'
+import { cluster, now, type Server } from '../../server/cluster.js'
 
 const ids = ['n1', 'n2', 'n3']
 

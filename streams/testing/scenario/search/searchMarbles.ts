@@ -1,7 +1,7 @@
 import { fn, list, oneOf, whole } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { describeThrown } from '../../../base/text/thrown.js'
-import { isScanMachine } from '../../../raft/stateMachine/scanDefinition.js'
+import { isScanMachine } from '../../../stateMachine/scanDefinition.js'
 import { seeded } from '../../random.js'
 import type { Row } from '../file.js'
 import { onlyScenarioIn } from '../marbles.js'

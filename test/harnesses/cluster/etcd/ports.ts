@@ -1,6 +1,6 @@
 import { lastValueFrom, of, timeout } from 'rxjs'
-import type { Message } from '../../../../streams/api/etcd/protobuf.js'
-import { failure, Status } from '../../../../streams/api/etcd/status.js'
+import type { Message } from '../../../../streams/products/kv/etcd/protobuf.js'
+import { failure, Status } from '../../../../streams/products/kv/etcd/status.js'
 import { GrpcClient } from '../../etcdCompare/client.js'
 
 /** What a client of etcd knows after a call. */

@@ -1,6 +1,6 @@
 import type { KeyValueInput } from '../../../../streams/testing.js'
-import * as kv from '../../../../streams/api/etcd/messages/kv.js'
-import { compare, txnRequest, type TxnRequest, txnResponse } from '../../../../streams/api/etcd/messages/txn.js'
+import * as kv from '../../../../streams/products/kv/etcd/messages/kv.js'
+import { compare, txnRequest, type TxnRequest, txnResponse } from '../../../../streams/products/kv/etcd/messages/txn.js'
 import { noPut } from '../../etcdCompare/draw.js'
 import type { Protocol, Reply } from '../http.js'
 import type { EtcdPorts, Told } from './ports.js'

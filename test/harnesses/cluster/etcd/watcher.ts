@@ -1,5 +1,5 @@
 import { concat, concatMap, defer, from, map, NEVER, of, retry, type Subscription, throwError, timer } from 'rxjs'
-import { type WatchRequest, watchRequest, watchResponse, type WatchResponse } from '../../../../streams/api/etcd/messages/watch.js'
+import { type WatchRequest, watchRequest, watchResponse, type WatchResponse } from '../../../../streams/products/kv/etcd/messages/watch.js'
 import { noWatch } from '../../etcdCompare/watches.js'
 import type { EtcdPorts } from './ports.js'
 

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { rangeRequest, rangeResponse } from '../../../../streams/api/etcd/messages/kv.js'
+import { rangeRequest, rangeResponse } from '../../../../streams/products/kv/etcd/messages/kv.js'
 import type { Places } from '../clients.js'
 import { fencedKey, Locker } from './locker.js'
 import type { EtcdPorts } from './ports.js'

@@ -1,6 +1,6 @@
 import { present } from '../../../../streams/base/rx/present.js'
-import { counter, ids } from '../../../store/cluster.js'
-import { broken, mended, onlyForThree, running } from '../../../store/versions/deployment.js'
+import { counter, ids } from '../../../products/store/cluster.js'
+import { broken, mended, onlyForThree, running } from '../../../products/store/versions/deployment.js'
 import type { Scenario } from './scenario.js'
 
 /** Broken code, then code that fails only for a late command, and then mended code of the same version. */

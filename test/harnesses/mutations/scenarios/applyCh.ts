@@ -1,8 +1,8 @@
 import { scan } from 'rxjs'
 import { json, scanMachine } from '../../../../streams/index.js'
-import type { Given } from '../../../../streams/raft/server/changes/applyCh.js'
-import { ids, scanCluster, type Server, withWaitingSnapshots } from '../../../raft/scan/cluster.js'
-import { cluster, now, seen } from '../../../raft/server/cluster.js'
+import type { Given } from '../../../../streams/server/changes/applyCh.js'
+import { ids, scanCluster, type Server, withWaitingSnapshots } from '../../../scan/cluster.js'
+import { cluster, now, seen } from '../../../server/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 const stateMachine = scanMachine((list: number[], n: number) => void list.push(n), [], { result: () => null })

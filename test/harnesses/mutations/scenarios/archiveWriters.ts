@@ -1,7 +1,7 @@
-import { encodeEntry } from '../../../../src/store/log/entry.js'
-import { virtualSink } from '../../../open/archive/virtualSink.js'
-import { archivedCluster } from '../../../store/archive/archivedCluster.js'
-import { ids } from '../../../store/cluster.js'
+import { encodeEntry } from '../../../../src/products/store/log/entry.js'
+import { virtualSink } from '../../../products/store/archive/virtualSink.js'
+import { archivedCluster } from '../../../products/store/archive/archivedCluster.js'
+import { ids } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** A second cluster gets the sink of the first. It runs on older disks, or comes from another bootstrap. */

@@ -1,7 +1,7 @@
 import { lineOf } from '../../../../streams/testing/trace/lineOf.js'
 import { acceptsTrace } from '../../../../streams/testing/trace/figure2/accepts.js'
 import type { TraceLine } from '../../../../streams/testing/trace/line.js'
-import { cluster } from '../../../raft/server/cluster.js'
+import { cluster } from '../../../server/cluster.js'
 import type { Scenario } from './scenario.js'
 
 /** A leader with `oneWayCommits` commits entries while later ones are in flight. Figure 2 judges its trace. */

@@ -1,12 +1,12 @@
 import { interval, map, merge, mergeMap } from 'rxjs'
 import { type Incarnation, nodeId } from '../../../../src/raft/ids.js'
-import type { Network, NetworkEvent, NetworkUser } from '../../../../streams/raft/network/network.js'
-import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNetwork.js'
-import { createRaft, type Raft } from '../../../../streams/raft/server/createRaft.js'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
+import type { Network, NetworkEvent, NetworkUser } from '../../../../streams/network/network.js'
+import { memoryNetwork } from '../../../../streams/network/memory/memoryNetwork.js'
+import { createRaft, type Raft } from '../../../../streams/server/createRaft.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
-import { utf8 } from '../../../../streams/raft/wire/codec.js'
+import { utf8 } from '../../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const ids = ['n1', 'n2', 'n3'] as const

@@ -1,6 +1,6 @@
-import { everything } from '../../../../src/kv/index.js'
-import { get, put, spoilableCluster } from '../../../service/hashCheck/spoiling.js'
-import { ids, last, record } from '../../../kv/server/cluster.js'
+import { everything } from '../../../../src/products/kv/index.js'
+import { get, put, spoilableCluster } from '../../../products/service/hashCheck/spoiling.js'
+import { ids, last, record } from '../../../products/kv/server/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 /**

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { AssertionError } from 'node:assert'
-import { aHistory, seededRandom, type History, Lives } from '../../../raft/storage/lives.js'
-import { tagOf } from '../../../raft/storage/use.js'
+import { aHistory, seededRandom, type History, Lives } from '../../../storage/lives.js'
+import { tagOf } from '../../../storage/use.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 /** A history with many changes, in which a snapshot replaces some segments. */

@@ -1,7 +1,7 @@
 import { NEVER, tap } from 'rxjs'
-import { last, record } from '../../../kv/server/cluster.js'
-import { ids } from '../../../store/cluster.js'
-import { diary, runningDistant } from '../../../store/distantCluster.js'
+import { last, record } from '../../../products/kv/server/cluster.js'
+import { ids } from '../../../products/store/cluster.js'
+import { diary, runningDistant } from '../../../products/store/distantCluster.js'
 import { seededRandom } from '../../../virtualTime.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

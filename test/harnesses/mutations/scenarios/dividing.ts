@@ -1,4 +1,4 @@
-import { runDivide, victims } from '../../../shards/division.js'
+import { runDivide, victims } from '../../../products/kv/shards/division.js'
 import type { Scenario } from './scenario.js'
 
 /** Five machines divide a group while clients work, and some crash at each step. */

@@ -1,4 +1,4 @@
-import { checks, runDivision } from '../../../kv/divisionModel.js'
+import { checks, runDivision } from '../../../products/kv/divisionModel.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** The two logs of a division, whose commands are lost, repeated and late while clients write. */

@@ -1,6 +1,6 @@
-import { tunedOptions } from '../../../../streams/testing/app/checkOptions.js'
-import { runOnce } from '../../../../streams/testing/app/run.js'
-import { optionsOf, remindersOf } from '../../../store/jobs/reminders.js'
+import { tunedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
+import { runOnce } from '../../../../streams/products/store/simulate/run.js'
+import { optionsOf, remindersOf } from '../../../products/store/jobs/reminders.js'
 import type { Scenario } from './scenario.js'
 
 /** `due` in `simulateStore`, without its second run and its shrinking. */

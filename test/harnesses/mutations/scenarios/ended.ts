@@ -1,11 +1,11 @@
-import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNetwork.js'
-import { createRaft, type Raft } from '../../../../streams/raft/server/createRaft.js'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../../../streams/network/memory/memoryNetwork.js'
+import { createRaft, type Raft } from '../../../../streams/server/createRaft.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { traceChecker } from '../../../../streams/testing/trace/figure2/accepts.js'
 import { lineOf } from '../../../../streams/testing/trace/lineOf.js'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
-import { utf8 } from '../../../../streams/raft/wire/codec.js'
+import { utf8 } from '../../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const electedMs = 3_000

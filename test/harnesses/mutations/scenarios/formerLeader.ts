@@ -1,8 +1,8 @@
 import { of, type SchedulerLike, Subscription } from 'rxjs'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
-import { messageByteLength } from '../../../../streams/raft/wire/message.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
+import { messageByteLength } from '../../../../streams/wire/message.js'
 import { withThinLinks } from '../../../../streams/testing/simulate/thinLinks.js'
-import { cluster, leading, now, type Server } from '../../../raft/server/cluster.js'
+import { cluster, leading, now, type Server } from '../../../server/cluster.js'
 import type { Scenario } from './scenario.js'
 
 const ids = ['n1', 'n2', 'n3']

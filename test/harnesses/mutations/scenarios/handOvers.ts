@@ -1,4 +1,4 @@
-import { counter, ids, storeCluster } from '../../../store/cluster.js'
+import { counter, ids, storeCluster } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** An operator moves the lead ten times in a row, while each server has quick commands pending. */

@@ -1,9 +1,9 @@
 import * as t from 'io-ts'
-import { minBudget } from '../../../../src/store/changes/footprint.js'
+import { minBudget } from '../../../../src/products/store/changes/footprint.js'
 import { slice } from '../../../../streams/store.js'
-import { internalsOfStore } from '../../../../streams/store/internals.js'
-import { last, record } from '../../../kv/server/cluster.js'
-import { storeCluster } from '../../../store/cluster.js'
+import { internalsOfStore } from '../../../../streams/products/store/internals.js'
+import { last, record } from '../../../products/kv/server/cluster.js'
+import { storeCluster } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** Each command makes a new text, and four of them use up the budget. */

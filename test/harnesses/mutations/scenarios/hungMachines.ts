@@ -1,4 +1,4 @@
-import { withSlowMachines } from '../../../raft/server/hungMachines.js'
+import { withSlowMachines } from '../../../server/hungMachines.js'
 import type { Scenario } from './scenario.js'
 
 /** The state machines of the leader and of one follower hang at a command. Only the third server may take over. */

@@ -1,6 +1,6 @@
 import { from, map } from 'rxjs'
-import { leaseId } from '../../../../src/kv/ids.js'
-import { layoutOf } from '../../../../src/kv/image.js'
+import { leaseId } from '../../../../src/products/kv/ids.js'
+import { layoutOf } from '../../../../src/products/kv/image.js'
 import {
   anonymous,
   apply,
@@ -13,18 +13,18 @@ import {
   type KvCommand,
   revision,
   single,
-} from '../../../../src/kv/index.js'
-import { imagePieces } from '../../../../src/kv/packed/imageWriting.js'
-import type { PackedStore } from '../../../../src/kv/packed/packedStore.js'
-import { packing } from '../../../../src/kv/packed/packing.js'
-import type { KvStore } from '../../../../src/kv/store.js'
-import { atOnce } from '../../../../src/service/timeSlices.js'
-import type { KvServer } from '../../../../streams/kv/server/kvServer.js'
-import { kvStateMachine } from '../../../../streams/kv/server/stateMachine.js'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
-import type { Storage } from '../../../../streams/raft/storage/storage.js'
+} from '../../../../src/products/kv/index.js'
+import { imagePieces } from '../../../../src/products/kv/packed/imageWriting.js'
+import type { PackedStore } from '../../../../src/products/kv/packed/packedStore.js'
+import { packing } from '../../../../src/products/kv/packed/packing.js'
+import type { KvStore } from '../../../../src/products/kv/store.js'
+import { atOnce } from '../../../../src/timeSlices.js'
+import type { KvServer } from '../../../../streams/products/kv/server/kvServer.js'
+import { kvStateMachine } from '../../../../streams/products/kv/server/stateMachine.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
+import type { Storage } from '../../../../streams/storage/storage.js'
 import { seeded } from '../../../../streams/testing/random.js'
-import { ids, virtualCluster } from '../../../kv/server/cluster.js'
+import { ids, virtualCluster } from '../../../products/kv/server/cluster.js'
 import { findings, type Scenario, spread, type Violation } from './scenario.js'
 
 export const imageOf = (store: KvStore): Buffer => Buffer.concat([...imagePieces(store)])

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { answer, slice } from '../../../../streams/store.js'
-import { ids, storeCluster } from '../../../store/cluster.js'
+import { ids, storeCluster } from '../../../products/store/cluster.js'
 import type { Scenario } from './scenario.js'
 
 const releaseOf = (initial: Record<string, number>) => ({

@@ -1,4 +1,4 @@
-import { writesThroughKills } from '../../../kv/gateway/gatewayCluster.js'
+import { writesThroughKills } from '../../../products/kv/gateway/gatewayCluster.js'
 import type { Scenario } from './scenario.js'
 
 /** Clients without ids write at the followers, and the leader is killed. Each write must succeed, and be done once. */

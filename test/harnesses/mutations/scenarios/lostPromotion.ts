@@ -1,8 +1,8 @@
 import { noMembers } from '../../../../src/raft/state/configuration.js'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
-import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNetwork.js'
-import { createRaft } from '../../../../streams/raft/server/createRaft.js'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../../../streams/network/memory/memoryNetwork.js'
+import { createRaft } from '../../../../streams/server/createRaft.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -1,7 +1,7 @@
-import { convertCommand } from '../../../../src/store/reduce/conversions.js'
-import { internalsOfStore } from '../../../../streams/store/internals.js'
-import { monitoredCluster } from '../../../open/monitor/monitored.js'
-import { ids } from '../../../store/cluster.js'
+import { convertCommand } from '../../../../src/products/store/reduce/conversions.js'
+import { internalsOfStore } from '../../../../streams/products/store/internals.js'
+import { monitoredCluster } from '../../../products/store/monitor/monitored.js'
+import { ids } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** A store with a broken and a slow reducer loses a leader with a batch in flight, and then restarts. */

@@ -5,9 +5,9 @@ import { secondWriters } from '../../../../streams/testing/conformance/secondWri
 import { StorageUse } from '../../../../streams/testing/conformance/storageTrial.js'
 import { inTime } from '../../../../streams/testing/conformance/testIt.js'
 import { seeded } from '../../../../streams/testing/random.js'
-import { Broker } from '../../../raft/network/bytes/broker.js'
-import { now } from '../../../raft/server/cluster.js'
-import { MemoryMap } from '../../../raft/storage/map/memoryMap.js'
+import { Broker } from '../../../network/bytes/broker.js'
+import { now } from '../../../server/cluster.js'
+import { MemoryMap } from '../../../storage/map/memoryMap.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 type Say = ReturnType<typeof findings>['say']

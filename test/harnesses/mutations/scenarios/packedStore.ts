@@ -9,9 +9,9 @@ import {
   single,
   revision,
   type Store,
-} from '../../../../src/kv/index.js'
-import { packing } from '../../../../src/kv/packed/packing.js'
-import { atOnce } from '../../../../src/service/timeSlices.js'
+} from '../../../../src/products/kv/index.js'
+import { packing } from '../../../../src/products/kv/packed/packing.js'
+import { atOnce } from '../../../../src/timeSlices.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -1,10 +1,10 @@
 import { seeded } from '../../../../streams/testing/random.js'
-import { bansInCrowd } from '../../../store/serve/faults/bans.js'
-import { connectionStories } from '../../../store/serve/faults/connections.js'
-import { crowdStories } from '../../../store/serve/faults/crowds.js'
-import { databaseStories } from '../../../store/serve/faults/databases.js'
-import { properties } from '../../../store/serve/faults/orders.js'
-import { play, type Story } from '../../../store/serve/faults/site.js'
+import { bansInCrowd } from '../../../products/store/serve/faults/bans.js'
+import { connectionStories } from '../../../products/store/serve/faults/connections.js'
+import { crowdStories } from '../../../products/store/serve/faults/crowds.js'
+import { databaseStories } from '../../../products/store/serve/faults/databases.js'
+import { properties } from '../../../products/store/serve/faults/orders.js'
+import { play, type Story } from '../../../products/store/serve/faults/site.js'
 import { findings, type Scenario, spread, type Violation } from './scenario.js'
 
 /** The pure steps of the outbox and of pages get their events in a random order. */

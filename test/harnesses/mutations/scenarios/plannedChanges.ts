@@ -1,6 +1,6 @@
 import { finalize, interval, mergeMap, type Observable } from 'rxjs'
-import { now } from '../../../raft/server/cluster.js'
-import { scanWithLeader } from '../../../raft/server/plannedChanges.js'
+import { now } from '../../../server/cluster.js'
+import { scanWithLeader } from '../../../server/plannedChanges.js'
 import { findings, type Scenario } from './scenario.js'
 import { progressOf } from '../../../progress.js'
 

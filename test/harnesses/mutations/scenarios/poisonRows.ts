@@ -1,5 +1,5 @@
 import { seededRandom } from '../../../virtualTime.js'
-import { poisoned } from '../../../store/jobs/poison.js'
+import { poisoned } from '../../../products/store/jobs/poison.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** One due row among others kills each replica that runs it, and one row is made anew during its run. */

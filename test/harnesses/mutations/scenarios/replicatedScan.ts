@@ -8,14 +8,14 @@ import {
   type ScanRaft,
   VirtualScheduler,
 } from '../../../../streams/index.js'
-import { createWiredRaft } from '../../../../streams/raft/server/createRaft.js'
+import { createWiredRaft } from '../../../../streams/server/createRaft.js'
 import { seeded } from '../../../../streams/testing/random.js'
-import { codecChecks, runCodecOracle } from '../../../raft/scan/codecOracle.js'
-import { excerptChecks, runExcerptOracle } from '../../../raft/scan/excerptOracle.js'
-import { keyOutageChecks, runKeyOutage } from '../../../raft/scan/keyOutage.js'
-import { runSchemaDeployments, schemaDeploymentChecks } from '../../../raft/scan/schemaDeployments.js'
-import { checks, runModel } from '../../../raft/scan/model.js'
-import { reducerChecks, runReducerOracle } from '../../../raft/scan/reducerOracle.js'
+import { codecChecks, runCodecOracle } from '../../../scan/codecOracle.js'
+import { excerptChecks, runExcerptOracle } from '../../../scan/excerptOracle.js'
+import { keyOutageChecks, runKeyOutage } from '../../../scan/keyOutage.js'
+import { runSchemaDeployments, schemaDeploymentChecks } from '../../../scan/schemaDeployments.js'
+import { checks, runModel } from '../../../scan/model.js'
+import { reducerChecks, runReducerOracle } from '../../../scan/reducerOracle.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 export const deployedScan: Scenario = { name: 'deployed scan', checks, run: (seed) => runModel(seed) }

@@ -1,7 +1,7 @@
 import { lastValueFrom, toArray } from 'rxjs'
-import { memorySink } from '../../../../streams/open/archive/memorySink.js'
-import { openArchive } from '../../../../streams/open/archive/openArchive.js'
-import { Machine, notes, restartFile } from '../../../open/restart/virtualReplica.js'
+import { memorySink } from '../../../../streams/products/store/archive/memorySink.js'
+import { openArchive } from '../../../../streams/products/store/archive/openArchive.js'
+import { Machine, notes, restartFile } from '../../../products/store/restart/virtualReplica.js'
 import type { Scenario } from './scenario.js'
 
 const scenarioOf = (name: string, findProblem: (machine: Machine) => Promise<string | null>): Scenario => ({

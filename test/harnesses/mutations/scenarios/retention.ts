@@ -1,8 +1,8 @@
-import { maxClockSkewMs } from '../../../../src/store/lead/clockVerdict.js'
-import { Pruner } from '../../../../streams/open/archive/prune.js'
+import { maxClockSkewMs } from '../../../../src/products/store/lead/clockVerdict.js'
+import { Pruner } from '../../../../streams/products/store/archive/prune.js'
 import { seeded } from '../../../../streams/testing/random.js'
-import { baseName, segmentName } from '../../../open/archive/sortedObjects.js'
-import { virtualSink } from '../../../open/archive/virtualSink.js'
+import { baseName, segmentName } from '../../../products/store/archive/sortedObjects.js'
+import { virtualSink } from '../../../products/store/archive/virtualSink.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 interface Made {

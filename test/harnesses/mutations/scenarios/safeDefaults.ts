@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { reduceEntry } from '../../../../src/store/log/entry.js'
+import { reduceEntry } from '../../../../src/products/store/log/entry.js'
 import { slice, table } from '../../../../streams/store.js'
-import { internalsOfStore } from '../../../../streams/store/internals.js'
-import { record } from '../../../kv/server/cluster.js'
-import { ids, storeCluster } from '../../../store/cluster.js'
+import { internalsOfStore } from '../../../../streams/products/store/internals.js'
+import { record } from '../../../products/kv/server/cluster.js'
+import { ids, storeCluster } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 const shop = slice({

@@ -1,4 +1,4 @@
-import { withSecondService } from '../../../store/versions/secondService.js'
+import { withSecondService } from '../../../products/store/versions/secondService.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** The voters migrate a counter, and a service without a vote leaves it as it is. The service reads meanwhile. */

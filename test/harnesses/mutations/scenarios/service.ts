@@ -1,4 +1,4 @@
-import { keyValueService } from '../../../../streams/testing/service/service.js'
+import { keyValueService } from '../../../../streams/products/kv/simulate/service.js'
 import type { SimulateOptions } from '../../../../streams/testing/simulate/options.js'
 import { simulating } from '../../../../streams/testing/simulate/simulating.js'
 import type { Scenario } from './scenario.js'

@@ -1,4 +1,4 @@
-import { stories } from '../../../shards/scenarios.js'
+import { stories } from '../../../products/kv/shards/scenarios.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** The replicas of a shard move while clients write, read and watch, while machines are cut off or lose their disks. */

@@ -1,8 +1,8 @@
-import type { KvCommand } from '../../../../src/kv/command.js'
-import { leaseId, revision } from '../../../../src/kv/ids.js'
-import { key } from '../../../../src/service/key.js'
-import { record } from '../../../kv/server/cluster.js'
-import { clientsOf } from '../../../shards/clients.js'
+import type { KvCommand } from '../../../../src/products/kv/command.js'
+import { leaseId, revision } from '../../../../src/products/kv/ids.js'
+import { key } from '../../../../src/products/service/key.js'
+import { record } from '../../../products/kv/server/cluster.js'
+import { clientsOf } from '../../../products/kv/shards/clients.js'
 import { findings, type Scenario } from './scenario.js'
 
 const lease = leaseId('00000000000000a1')

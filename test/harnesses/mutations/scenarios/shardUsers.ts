@@ -1,5 +1,5 @@
-import { key } from '../../../../src/service/key.js'
-import { ann, enabling, largeRight, put, withShards } from '../../../shards/storeUsers.js'
+import { key } from '../../../../src/products/service/key.js'
+import { ann, enabling, largeRight, put, withShards } from '../../../products/kv/shards/storeUsers.js'
 import { findings, type Scenario } from './scenario.js'
 
 /**

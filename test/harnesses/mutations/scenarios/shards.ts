@@ -9,8 +9,8 @@ import {
   type KvCommand,
   serial,
   sessionId,
-} from '../../../../src/kv/index.js'
-import { aRun, checks } from '../../../shards/model.js'
+} from '../../../../src/products/kv/index.js'
+import { aRun, checks } from '../../../products/kv/shards/model.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 /**

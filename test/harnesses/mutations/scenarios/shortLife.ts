@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import { AssertionError } from 'node:assert'
-import { seededRandom, Lives } from '../../../raft/storage/lives.js'
-import { aScript, manySnapshots } from '../../../raft/storage/scripts.js'
-import { tagOf } from '../../../raft/storage/use.js'
+import { seededRandom, Lives } from '../../../storage/lives.js'
+import { aScript, manySnapshots } from '../../../storage/scripts.js'
+import { tagOf } from '../../../storage/use.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const bits = 8

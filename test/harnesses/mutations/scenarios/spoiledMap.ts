@@ -1,6 +1,6 @@
-import { mapSlice } from '../../../../streams/shards/mapSlice.js'
-import { last } from '../../../kv/server/cluster.js'
-import { spoiled, three } from '../../../shards/spoiled.js'
+import { mapSlice } from '../../../../streams/products/kv/shards/mapSlice.js'
+import { last } from '../../../products/kv/server/cluster.js'
+import { spoiled, three } from '../../../products/kv/shards/spoiled.js'
 import { findings, type Scenario } from './scenario.js'
 
 /** The log of a map has a machine and a shard that cannot exist. Both must be gone soon after the start. */

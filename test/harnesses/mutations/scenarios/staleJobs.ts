@@ -2,9 +2,9 @@ import { deepEqual } from 'node:assert/strict'
 import * as t from 'io-ts'
 import { merge, mergeMap, timer } from 'rxjs'
 import { slice, table } from '../../../../streams/store.js'
-import type { SimulatedApp } from '../../../../streams/testing/app/application.js'
-import { tunedOptions } from '../../../../streams/testing/app/checkOptions.js'
-import { runOnce } from '../../../../streams/testing/app/run.js'
+import type { SimulatedApp } from '../../../../streams/products/store/simulate/application.js'
+import { tunedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
+import { runOnce } from '../../../../streams/products/store/simulate/run.js'
 import type { Scenario } from './scenario.js'
 
 /** Its reducers trust their jobs, and only note a command that has come too late. */

@@ -16,9 +16,9 @@ import {
   serial,
   sessionId,
   type Store,
-} from '../../../../src/kv/index.js'
-import { aKeyCommand } from '../../../kv/arbitraries.js'
-import { type Bounds, clientsTwinApply, noClientsTwin } from '../../../kv/sessionsTwin.js'
+} from '../../../../src/products/kv/index.js'
+import { aKeyCommand } from '../../../products/kv/arbitraries.js'
+import { type Bounds, clientsTwinApply, noClientsTwin } from '../../../products/kv/sessionsTwin.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const bounds: Bounds = { maxSessions: 3, maxUnanswered: 3, maxIdempotencyKeys: 3 }
@@ -37,7 +37,7 @@ const log = fc.array(
 const elsewhere = historyId('0123456789abcdef')
 
 /**
- * A log of requests, many of them retries, applied by the store and by its slow twin (test/kv). Now and then the store
+ * A log of requests, many of them retries, applied by the store and by its slow twin (test/products/kv). Now and then the store
  * is lost. It comes back from its snapshot, and gets the entries after that.
  */
 export const store: Scenario = {

@@ -2,10 +2,10 @@ import * as t from 'io-ts'
 import { type Incarnation, nodeId } from '../../../../src/raft/ids.js'
 import { votersOnly, withIncarnations } from '../../../../src/raft/state/configuration.js'
 import { oldestPeerVersion } from '../../../../src/raft/state/version.js'
-import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
 import { answer, decline, slice } from '../../../../streams/store.js'
-import { record } from '../../../kv/server/cluster.js'
-import { ids, storeCluster } from '../../../store/cluster.js'
+import { record } from '../../../products/kv/server/cluster.js'
+import { ids, storeCluster } from '../../../products/store/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 export const bank = slice({

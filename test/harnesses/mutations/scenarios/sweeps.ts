@@ -12,10 +12,10 @@ import {
   type KvCommand,
   type Store,
   type TxnOp,
-} from '../../../../src/kv/index.js'
-import { beginLayer, withBase } from '../../../../src/kv/layers.js'
+} from '../../../../src/products/kv/index.js'
+import { beginLayer, withBase } from '../../../../src/products/kv/layers.js'
 import { seeded } from '../../../../streams/testing/random.js'
-import { memoryBase } from '../../../kv/memoryBase.js'
+import { memoryBase } from '../../../products/kv/memoryBase.js'
 import { type Scenario, spread } from './scenario.js'
 
 const lease = leaseId('0000000000000001')

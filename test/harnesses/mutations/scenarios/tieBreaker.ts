@@ -1,7 +1,7 @@
 import { of } from 'rxjs'
 import { json, scanMachine } from '../../../../streams/index.js'
-import { scanCluster } from '../../../raft/scan/cluster.js'
-import { now } from '../../../raft/server/cluster.js'
+import { scanCluster } from '../../../scan/cluster.js'
+import { now } from '../../../server/cluster.js'
 import { findings, type Scenario } from './scenario.js'
 
 type Tickets = Record<string, number>

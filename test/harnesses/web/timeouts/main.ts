@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { maxTermStep } from '../../../../src/raft/ids.js'
 import { count, tool } from '../../../../bench/tool.js'
-import { defaultTuning } from '../../../../streams/raft/server/options/options.js'
+import { defaultTuning } from '../../../../streams/server/options/options.js'
 import { freePorts, killAll, run, Running } from '../../../e2e/processes.js'
 import { openPages } from './pages.js'
 

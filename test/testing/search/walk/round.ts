@@ -2,7 +2,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { isElectable, tooEarly } from '../../../../src/raft/rules/membership.js'
 import { type Configuration, members, voterSets } from '../../../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../../../src/raft/state/server.js'
-import { firstGraceMs, maxGraceMs } from '../../../../src/service/grace.js'
+import { firstGraceMs, maxGraceMs } from '../../../../src/grace.js'
 import { oneOf, some, whole } from '../../../../streams/testing/simulate/random.js'
 import type { Walker } from './walker.js'
 

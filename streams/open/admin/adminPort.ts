@@ -1,9 +1,0 @@
-import { randomBytes } from 'node:crypto'
-import { type TcpHooks, type TcpNetworkOptions, tcpSettings } from '../../raft/network/tcp/options.js'
-import { type TcpNetwork, tcpNetworkOf } from '../../raft/network/tcp/tcpNetwork.js'
-
-/** A port without peers, for the command line of a replica that has no TCP otherwise. Throws `InvalidOption`. */
-export const adminPort = (
-  options: Pick<TcpNetworkOptions, 'id' | 'clusterId' | 'listen' | 'secret' | 'tls' | 'scheduler'>,
-  admitAdmin: TcpHooks['admitAdmin'],
-): TcpNetwork => tcpNetworkOf({ ...tcpSettings({ ...options, incarnation: randomBytes(16).toString('hex'), peers: {} }), admitAdmin })

@@ -1,0 +1,103 @@
+import { encodeResult } from '../../../../src/products/kv/resultCodec.js'
+import type { KvResult } from '../../../../src/products/kv/result.js'
+import { layoutOf } from '../../../../src/products/kv/image.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
+import { commandVersion } from '../../../../src/products/kv/versions.js'
+import { gateway } from '../gateway/gateway.js'
+import { peersOf } from '../gateway/peers.js'
+import { rebuilding } from '../gateway/rebuilding.js'
+import { type KvServerOptions, kvServerOver } from '../server/kvServer.js'
+import { kvStateMachine } from '../server/stateMachine.js'
+import { bytes, type Codec } from '../../../wire/codec.js'
+import { sameBytes } from '../../../testing/checkers/logMatching.js'
+import { erased } from '../../../testing/linearizability/model.js'
+import type { SimulationContext } from '../../../testing/simulate/context.js'
+import type { Host, Process } from '../../../testing/simulate/process.js'
+import type { Software } from '../../../testing/simulate/software.js'
+import type { Judged, WorkloadModel } from '../../../testing/simulate/workload.js'
+import { LeaseJudge } from './leaseJudge.js'
+import { ServiceNetwork } from './network.js'
+import { expectNoAlarm } from './noAlarm.js'
+import { prefixes, type ServiceOperation } from './operation.js'
+import { pairModel } from './pairModel.js'
+import { ServiceClients } from './serviceClients.js'
+import { waits } from './transport.js'
+import { Truth } from './truth.js'
+import { drawServiceTuning, longerPieces, remembersKeys, type ServiceTuning } from './tuning.js'
+
+const bounds = { maxRequests: 1_024, maxWatches: 100, maxWatchBehind: 1_000, watchHeartbeatMs: 500 }
+
+/** The key/value service as the software of a simulation: the real servers, gateways and clients. */
+export const keyValueService = (): Software => {
+  const truth = new Truth((command) => leases.ends(command))
+  // The clients are there before the first server starts.
+  let network: ServiceNetwork
+  let tuning: ServiceTuning
+  let leases: LeaseJudge
+  let run: SimulationContext
+  return {
+    judged: judgedBy(truth),
+    firstRelease: commandVersion,
+    serve: (host) => serve(host, network, tuning, run),
+    clients: (options, machines, context) => {
+      const { scheduler, conditions } = context
+      run = context
+      tuning = drawServiceTuning(options.random)
+      network = new ServiceNetwork({ scheduler, random: options.random, delayMs: conditions.calmDelayMs })
+      leases = new LeaseJudge(() => context.machines.map(({ clock }) => clock.ranMs))
+      return new ServiceClients(options, machines, context, { network, truth, leases, remembersKeys: remembersKeys(tuning) })
+    },
+  }
+}
+
+const serve = (
+  { options, snapshotEvery: everyEntries, applier, gate }: Host,
+  network: ServiceNetwork,
+  tuning: ServiceTuning,
+  run: SimulationContext,
+): Process => {
+  const snapshots = everyEntries === null ? {} : { snapshots: { everyEntries } }
+  // The machine says which release runs there, and so which commands its server knows.
+  const release = { stateMachineVersion: options.stateMachineVersion ?? 1 }
+  const server = kvServerOver((raftOptions, wiring) => applier.createRaft({ ...raftOptions, ...release }, wiring, portable), {
+    ...options,
+    ...tuning,
+    ...snapshots,
+    ...formsOf(options.id),
+    ...longerPieces(options),
+  })
+  const { raft } = server
+  expectNoAlarm(server.id, server.store$, run)
+  return {
+    raft,
+    start: () => {
+      const clock = options.scheduler
+      const peers = peersOf({ server, scheduler: clock, isRebuilding: rebuilding(server) })
+      const endpoint = { server, gate, clock, gateway: gateway({ server, peers, scheduler: clock, ...waits, ...bounds }) }
+      raft.stopped$.subscribe(() => endpoint.gateway.stop())
+      server.start()
+      network.open(server.id, endpoint)
+    },
+  }
+}
+
+/** Even the smallest store has images. One server takes only the portable form, so its leaders make copies. */
+const formsOf = (id: string): Partial<KvServerOptions> => ({ imagesFromBytes: 0, ...(id === 'n3' && { state: kvStateMachine }) })
+
+/** An image that cannot be read differs from the snapshots of the other servers. */
+const portable = (snapshot: Uint8Array): Uint8Array => {
+  const store = layoutOf(snapshot) === null ? null : decodeSnapshot(snapshot)
+  return store?._tag === 'Right' ? encodeSnapshot(store.right) : snapshot
+}
+
+const judgedBy = (truth: Truth): Judged => ({
+  codec: bytes as Codec<unknown>,
+  model: () => truth as WorkloadModel<unknown, unknown>,
+  same: (a, b) => sameBytes(encodeResult(a as KvResult), encodeResult(b as KvResult)),
+  operation: (command, output) => {
+    const { key, input } = command as ServiceOperation
+    const side = key.startsWith(prefixes[0]) ? 0 : 1
+    return { key, input: input._tag === 'Txn' ? input : { _tag: 'One', side, input }, output }
+  },
+  linearizable: erased(pairModel),
+})

@@ -1,0 +1,74 @@
+import { firstValueFrom, type SchedulerLike, Subject, switchMap } from 'rxjs'
+import { type Check, fn, orNull, text, whole } from '../../../../../src/options/checks.js'
+import { checked } from '../../../../../src/options/given.js'
+import { InvalidOption } from '../../../../../src/options/invalidOption.js'
+import { defaultClock } from '../../../../base/time/defaultClock.js'
+import { neverThrowing, warn } from '../../../../base/warn.js'
+import { checkUser } from '../../../../../src/products/store/format/users.js'
+import { allCommands, database, deleteDatabase } from './database.js'
+import { announceLogout } from './logouts.js'
+import { TabJournal } from './tabJournal.js'
+import type { OfflineStorage } from './types.js'
+
+/** The options of `offlineStorage`. */
+export interface OfflineOptions {
+  /** A name that tells this store from other stores of the same site. */
+  readonly name: string
+  /** The id of the user, as `authenticate` names it. Null if the pages have no users. */
+  readonly user: string | null
+  /**
+   * Raise it when the shape of your view changes. The page then ignores the stored state, but keeps the stored
+   * commands. Default 1.
+   */
+  readonly version?: number
+  /** Gets a sentence if something cannot be stored or restored. The page goes on. Default: a warning on the console. */
+  readonly onTrouble?: (warning: string) => void
+}
+
+/**
+ * For the option `offline` of `connectStore`: keeps the state and the pending commands of one user in IndexedDB. They
+ * survive a closed page, and each command is applied once or reported, also with several tabs. Throws `InvalidOption`.
+ *
+ * @example
+ * const open = (user: string, token: string) =>
+ *   connectStore({ url: 'wss://example.org/store', slices: { counter }, token, offline: offlineStorage({ name: 'shop', user }) })
+ */
+export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
+  const tuned = checked(options, { version: 1, onTrouble: warn }, { name: text, user: aUser, version: whole(), onTrouble: fn })
+  const { user, version } = tuned
+  const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
+  const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
+  const journals = new Set<TabJournal>()
+  const erased$ = new Subject<void>()
+  const schedulerOf = (): SchedulerLike => [...journals][0]?.page.scheduler ?? defaultClock
+  const countStored = async (scheduler: SchedulerLike): Promise<number> =>
+    (await firstValueFrom(database(name, scheduler).pipe(switchMap((records) => records.within(allCommands))))).length
+  return {
+    user,
+    erased$,
+    countPending: async () => {
+      const notStored = await Promise.all([...journals].map((journal) => journal.flush()))
+      return notStored.reduce((sum, count) => sum + count, await countStored(schedulerOf()))
+    },
+    visit: (page) => {
+      const journal = new TabJournal(page, { name, version, onTrouble, erased$ })
+      journals.add(journal)
+      journal.closed$.subscribe(() => journals.delete(journal))
+      return journal
+    },
+    erase: async () => {
+      const scheduler = schedulerOf()
+      await Promise.all([...journals].map((journal) => journal.logOut()))
+      announceLogout(name)
+      const count = await countStored(scheduler).catch(() => 0)
+      await deleteDatabase(name, scheduler)
+      erased$.next()
+      return count
+    },
+  }
+}
+
+const aUser: Check = (name, user) => {
+  if (user === undefined) throw new InvalidOption(name, 'must be given: the id of the user, or null if the pages have none')
+  orNull(checkUser)(name, user)
+}

@@ -1,0 +1,181 @@
+import { filter, firstValueFrom, map, merge, type Observable, type SchedulerLike, switchMap, takeUntil, timer } from 'rxjs'
+import { slackOfCall } from '../../../src/raft/lag.js'
+import { nameAt } from '../../../src/raft/autopilot/byName.js'
+import { type WaitOptions, whenAborted } from '../../base/abort.js'
+import { iterate } from '../../base/rx/iterable.js'
+import { present } from '../../base/rx/present.js'
+import { isFailure, lineOfStage } from '../../products/kv/json/members.js'
+import { jsonOfMembers, reportedStage } from '../../products/kv/reportedStage.js'
+import type { LiveScan } from '../../scan/live.js'
+import type { Raft } from '../../server/contract/raftServer.js'
+import type { ScanMembers } from '../../server/scanRaft.js'
+import { transferSentence } from '../../sinks/leadershipTransfer.js'
+import { membershipFailure } from '../../sinks/membershipProgress.js'
+import type { ReplicaHealth } from '../health.js'
+import type { Answer, Answers, Caller } from './answers.js'
+import { commandsVersionOf } from './commandsVersion.js'
+import { follow } from './follow.js'
+import { keepLastErrors } from './lastErrors.js'
+import { scanLines, thrownInScan } from './lines.js'
+import { scanNotation } from './notations.js'
+import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
+import { showState, type StateAt } from './showState.js'
+
+/** A replica, as the command line needs it. */
+export interface Administered {
+  readonly raft: Pick<Raft, 'id' | 'state$' | 'stopped$' | 'changeMembership' | 'transferLeadership'> & Partial<Scanned>
+  readonly readIndex: () => Observable<{ readonly _tag: string }>
+  readonly health: () => ReplicaHealth
+  /** True if that member has said that it cannot lead. */
+  readonly isUnable: (id: string) => boolean
+  readonly refusedCopies: () => ReadonlyArray<string>
+  readonly metrics: () => Promise<string>
+  readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
+  readonly countBackup: () => void
+  readonly options: Status['options']
+  readonly scheduler: SchedulerLike
+}
+
+/** The requests that every replica answers. `store` gives the status of its store. */
+export const raftAnswers = (replica: Administered, store: () => Status['store'] = () => null): Answers => ({
+  Status: () => {
+    const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
+    const { version = null, activation = null, formerCode = null, ...health } = replica.health()
+    const progress = { term, commitIndex, lastApplied, formerCode, options: replica.options }
+    const kind = { store: store(), isScan: replica.raft.live !== undefined }
+    const versions = kind.store === null ? commandsVersionOf(serverOf(replica)) : { version, activation }
+    const others = { addresses: addressesOf(replica), copies: replica.refusedCopies() }
+    return done({ id: replica.raft.id, ...health, ...progress, ...versions, ...others, ...kind } satisfies Status)
+  },
+  Metrics: async (_, { write }) => {
+    await write(await replica.metrics())
+    return done()
+  },
+  Members: async () => (await behind(replica)) ?? done({ leader: replica.health().leader, ...listOf(replica) }),
+  ChangeMembers: changingMembers(replica),
+  Transfer: transferring(replica),
+  Backup: backingUp(replica),
+  BackupSaved: () => {
+    replica.countBackup()
+    return done()
+  },
+  ...scanAnswers(replica),
+})
+
+type Scanned = Pick<ScanMembers<unknown, never, never>, 'value$' | 'whyUnreadable'> & { readonly live: LiveScan }
+
+/** Only a `scanMachine` has a state and outcomes that its server knows. That state has no versions. */
+const scanAnswers = (replica: Administered): Answers => {
+  const { raft, scheduler } = replica
+  const { value$, whyUnreadable, live } = raft
+  if (value$ === undefined || live === undefined) return {}
+  const unreadable = (): Ending | null => {
+    const reason = whyUnreadable?.() ?? null
+    return reason === null ? null : elsewhere('Unavailable', reason)
+  }
+  const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? unreadable()
+  const lastErrors = keepLastErrors(thrownInScan(live), raft.stopped$, scheduler)
+  const stateAt = (): StateAt => ({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 })
+  return {
+    State: async (request, { write }) =>
+      (request.isStale ? unreadable() : await unfit()) ?? showState(stateAt(), request, write, scanNotation),
+    Follow: async (request, caller) =>
+      (await unfit()) ?? follow({ ...scanLines(live, request), lastErrors: lastErrors(request), unfit, scheduler }, caller),
+  }
+}
+
+const readMs = 2_000
+/** While event loops lag, a read has the time of this many further calls, as it has for the replica's readiness. */
+const callsOfRead = 2
+
+/**
+ * Null as soon as the replica has all that was acknowledged before. Else the ending that sends the caller to another
+ * replica, since this one may be cut off.
+ */
+export const behind = async ({ raft, readIndex, health, scheduler }: Administered): Promise<Ending | null> => {
+  const slack = () => timer(callsOfRead * slackOfCall(present(raft.state$) ?? {}), scheduler)
+  const late$ = timer(readMs, scheduler).pipe(
+    switchMap(slack),
+    map(() => null),
+  )
+  const read = await firstValueFrom(merge(readIndex(), late$))
+  return read?._tag === 'Read' ? null : elsewhere('NoLeader', health().reason ?? `${raft.id} gets no answer from a leader.`)
+}
+
+const serverOf = ({ raft }: Administered) => present(raft.state$)!
+
+/** The members, without the addresses that only stand for names, since the command line would call them. */
+const listOf = (replica: Administered) => {
+  const { joint, members } = jsonOfMembers(serverOf(replica).log.configuration)
+  return { joint, members: members.map((one) => (one.peerAddress && nameAt(one.peerAddress) ? { ...one, peerAddress: undefined } : one)) }
+}
+
+const addressesOf = (replica: Administered): Status['addresses'] =>
+  listOf(replica).members.flatMap(({ id, peerAddress: address }) => (address === undefined ? [] : [{ id, address }]))
+
+/** Null at the leader. */
+const notLeading = (replica: Administered): Ending | null => {
+  const { role, leader, reason } = replica.health()
+  if (role === 'Leader') return null
+  if (leader === null) return elsewhere('NoLeader', reason ?? `${replica.raft.id} knows no leader.`)
+  const address = addressesOf(replica).find(({ id }) => id === leader)?.address
+  const remedy = address === undefined ? ' Add its `listen` to --replicas.' : ''
+  return elsewhere('NoLeader', `Only the leader does this, which is ${leader}.${remedy}`, address)
+}
+
+const failed = (reason: string, message: string): Ending => {
+  if (reason === 'Indeterminate') return unknown(message)
+  return ['NotLeader', 'TermNotCommitted', 'Stopped'].includes(reason) ? elsewhere('NoLeader', message) : refused(reason, message)
+}
+
+const transferring =
+  (replica: Administered): Answer<'Transfer'> =>
+  async ({ to }, { log }) => {
+    const other = notLeading(replica)
+    if (other !== null) return other
+    if (to !== null && replica.isUnable(to))
+      return refused(
+        'CannotLead',
+        `${to} cannot lead now, and would hand back. \`rxraft status\` says why. Name another voter, or leave out --to.`,
+      )
+    const transfer = replica.raft.transferLeadership(to ?? undefined)
+    log('asks for a transfer of the leadership')
+    const end = await firstValueFrom(transfer.progress$.pipe(filter((event) => event._tag !== 'Started')))
+    return end._tag === 'Transferred' ? done({ leader: end.leader, term: end.term }) : failed(end._tag, transferSentence(end))
+  }
+
+/** Each stage is a line of output. If the caller leaves, the change goes on. */
+const changingMembers =
+  (replica: Administered): Answer<'ChangeMembers'> =>
+  async ({ change }, { signal, write, log }) => {
+    const other = notLeading(replica)
+    if (other !== null) return other
+    const stage$ = replica.raft.changeMembership(change).progress$.pipe(map(reportedStage), takeUntil(whenAborted(signal)))
+    log('asks for a change of the members')
+    for await (const stage of iterate(stage$)) {
+      const { _tag, ...details } = stage
+      if (_tag === 'Committed') return done({ stage: _tag, ...details })
+      if (isFailure(stage) && stage._tag !== 'NotRearranged') return failed(_tag, membershipFailure(stage))
+      await write(lineOfStage(stage))
+    }
+    return unknown('The change goes on.')
+  }
+
+/** A backup passes through the memory, so a replica makes one at a time. */
+const backingUp = (replica: Administered): Answer<'Backup'> => {
+  let isRunning = false
+  const send = async ({ signal, write, log }: Caller): Promise<Ending> => {
+    log('takes a backup')
+    for await (const piece of replica.backup({ signal })) await write(piece)
+    return done()
+  }
+  return async (_, caller) => {
+    if (isRunning) return elsewhere('BackupRunning', `${replica.raft.id} makes another backup: wait for its end.`)
+    isRunning = true
+    try {
+      return (await behind(replica)) ?? (await send(caller))
+    } finally {
+      isRunning = false
+    }
+  }
+}

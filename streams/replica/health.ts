@@ -1,0 +1,87 @@
+import type { Observable } from 'rxjs'
+import { type Condition, reasonAmong } from '../../src/raft/conditions.js'
+import type { NodeId } from '../../src/raft/ids.js'
+import { members, voterSets } from '../../src/raft/state/configuration.js'
+import type { Role } from '../../src/raft/state/role.js'
+import { leaderOf } from '../../src/raft/state/server.js'
+import { present } from '../base/rx/present.js'
+import type { Autopilot } from './autopilot/autopilot.js'
+import type { Raft } from '../server/contract/raftServer.js'
+import type { Activation } from '../products/store/versions/activation.js'
+import type { FormerCode } from '../products/store/versions/formerCode.js'
+import type { ArchiveHealth } from '../products/store/archive/health.js'
+
+/** The health of a replica, for probes and people. */
+export interface ReplicaHealth {
+  /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
+  readonly isLive: boolean
+  /** True while the replica serves linearizable reads promptly, and is not waiting to become a voter. */
+  readonly isReady: boolean
+  /** Why it is not ready; null if it is. */
+  readonly reason: string | null
+  /**
+   * The present troubles of this replica or its cluster, each with its cause and remedy (docs/conditions.md). A replica
+   * with a condition may still be ready. Later releases may add tags.
+   */
+  readonly conditions: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
+  readonly role: Role['_tag'] | null
+  readonly leader: NodeId | null
+  readonly voters: ReadonlyArray<NodeId>
+  readonly learners: ReadonlyArray<NodeId>
+  /** The number of voters that may still fail. At a follower it is up to two seconds old. */
+  readonly failureTolerance: number
+  /** The active version of a store; null before it is known. */
+  readonly version?: number | null
+  /**
+   * The progress of a store's next version, or what delays it. A version that waits does not make the replica unready.
+   */
+  readonly activation?: Activation | null
+  /**
+   * Says which members still need an old migration or old reducers to start, and so whether you can delete that code.
+   */
+  readonly formerCode?: FormerCode | null
+  /** The archive of a store that has one. It never affects `isReady`. */
+  readonly archive?: ArchiveHealth
+}
+
+/** `ended$` emits when all of the replica has stopped. The last upload to an archive may outlast its Raft server. */
+export const healthOf = (
+  autopilot: Autopilot,
+  raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>,
+  ended$: Observable<unknown> = raft.stopped$,
+): ReplicaHealth => {
+  const stopped = present(raft.stopped$)
+  const server = present(raft.state$)
+  const conditions = autopilot.conditions().map(({ _tag, message }): Condition => ({ _tag, message }))
+  if (stopped !== null || server === null) {
+    const closing = present(ended$) === null ? conditions.filter(({ _tag }) => _tag === 'Closing') : []
+    const reason = reasonAmong(closing) ?? (stopped !== null && 'message' in stopped ? stopped.message : `${raft.id} has stopped.`)
+    return {
+      isLive: false,
+      isReady: false,
+      reason,
+      conditions: closing,
+      role: null,
+      leader: null,
+      voters: [],
+      learners: [],
+      failureTolerance: 0,
+    }
+  }
+  const reason = reasonAmong(conditions)
+  const all = members(server.log.configuration)
+  const voters = all.filter((id) => voterSets(server.log.configuration).flat().includes(id))
+  const learners = all.filter((id) => !voters.includes(id))
+  const failureTolerance = autopilot.failureTolerance()
+  return {
+    isLive: true,
+    isReady: reason === null,
+    reason,
+    conditions,
+    role: server.role._tag,
+    leader: leaderOf(server),
+    voters,
+    learners,
+    failureTolerance,
+  }
+}

@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { readdirSync, readFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import { asyncScheduler, noop } from 'rxjs'
+import { countedBackups } from '../../../../streams/replica/backup/counted.js'
+import { archiveFamilies } from '../../../../streams/products/store/archive/health.js'
+import { createMonitor } from '../../../../streams/products/store/monitor/monitor.js'
+import { probesOf, sizeFamilies } from '../../../../streams/replica/probes.js'
+import { noLines } from '../../../../src/values/rows/lines.js'
+import { keyFamilies } from '../../../../streams/server/metrics/metricFamilies.js'
+import { clockFamily } from '../../../../streams/products/store/lead/wrongClock.js'
+import { dueFamilies } from '../../../../streams/products/store/jobs/due/metrics.js'
+import { HangWatch } from '../../../../streams/products/store/jobs/hangWatch.js'
+import { scheduleFamilies } from '../../../../streams/products/store/jobs/metrics.js'
+import { pageFamilies } from '../../../../streams/products/store/serve/metrics.js'
+import { httpCluster, type HttpCluster } from './httpCluster.js'
+import { manualPages } from '../../../docs/pages.js'
+
+let cluster: HttpCluster
+/** The metrics that a leader and a replica of an application report, by name, with the help text of each. */
+let reported: ReadonlyMap<string, string>
+beforeAll(async () => {
+  cluster = await httpCluster({}, { keepsLeader: true })
+  const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
+  const activation = { _tag: 'Ready', version: 2 }
+  const health = () => ({ isReady: true, conditions: [], voters: [], failureTolerance: 0, version: 1, activation }) as never
+  const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
+  const backups = countedBackups(() => Readable.from([])).family()
+  const families = [
+    backups,
+    ...keyFamilies({ count: 0, bytes: 0, maxBytes: 1 }),
+    ...createMonitor({ warn: noop, inform: noop }).families(),
+    clockFamily({ _tag: 'Unknown' }),
+    ...archiveFamilies({ position: null, lagMs: 0, problem: null }),
+    ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
+    ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
+    ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
+    ...scheduleFamilies({ hangWatches: new Set([new HangWatch('sync', noop, asyncScheduler)]) }),
+  ]
+  const ofReplica = await probesOf(
+    health,
+    cluster.servers.get('n1')!.raft,
+    () => families,
+    () => undefined,
+  ).metrics()
+  reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
+})
+afterAll(() => cluster.close())
+
+const used = /\b(?:rxraft|process|nodejs)_[a-z_]+/g
+const namesIn = (file: string): ReadonlyArray<string> =>
+  [...new Set(readFileSync(file, 'utf8').match(used) ?? [])].map((name) =>
+    reported.has(name) ? name : name.replace(/_(bucket|sum|count)$/, ''),
+  )
+
+describe('the metrics of /metrics', () => {
+  it('are all on their page, with the help text that /metrics has', () => {
+    const page = readFileSync('docs/metrics.md', 'utf8')
+    const rows = [...page.matchAll(/^\| `(\w+)` \| (.+?) \|$/gm)].map(([, name, help]) => [name, help])
+    expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(reported))
+  })
+
+  it('have a row in the manual for every alert', () => {
+    const page = readFileSync('docs/monitoring.md', 'utf8')
+    const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
+    expect(alerts.length).toBeGreaterThan(5)
+    expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])
+  })
+
+  it('have made every alert fire in a recorded outage', () => {
+    const recorded = readdirSync('test/harnesses/alerts/recorded').map((name) =>
+      readFileSync(`test/harnesses/alerts/recorded/${name}`, 'utf8'),
+    )
+    const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
+    expect(alerts.filter((name) => !recorded.some((test) => test.includes(`alertname="${name}"`)))).toEqual([])
+  })
+
+  it('are the only ones that pages name', () => {
+    const names = manualPages().flatMap(({ path }) => namesIn(path))
+    expect(names.length).toBeGreaterThan(60)
+    expect(names.filter((name) => !reported.has(name))).toEqual([])
+  })
+
+  it.each(['grafana.json', 'alerts.yml'])('%s uses only figures that exist', (file) => {
+    const names = namesIn(`examples/service/${file}`)
+    expect(names.length).toBeGreaterThan(3)
+    expect(names.filter((name) => !reported.has(name))).toEqual([])
+  })
+})
