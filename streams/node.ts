@@ -3,11 +3,12 @@
  *
  * @module rxraft/node
  */
-export { openRaft, openStore } from './replica/open.js'
+export { openRaft } from './replica/openRaft.js'
+export { openStore } from './products/store/open/openStore.js'
 export type { ReplicaOptions } from './replica/options.js'
 export type { Peers } from './replica/peers.js'
 export { OpenError, type Replica } from './replica/replica.js'
-export type { ReplicaHealth } from './replica/health.js'
+export type { ReplicaHealth } from './products/store/open/health.js'
 export type { ArchiveHealth } from './products/store/archive/health.js'
 export type { ArchiveOptions } from './products/store/archive/options.js'
 export { BackupError, type BackupSummary } from './replica/backup/format.js'
@@ -41,7 +42,7 @@ export { type DiskOptions, type DiskStorage, diskStorage, type OpenDisk } from '
 export type { DiskNotice } from './storage/disk/notice.js'
 export { type Holdings, readHoldings } from './storage/disk/holdings.js'
 export { type Identity, readIdentity } from './storage/disk/identity.js'
-export { recoverCluster, type RecoveredCluster, type Recovery } from './products/kv/shards/recovery/recoverCluster.js'
+export { recoverCluster, type RecoveredCluster, type Recovery } from './products/recovery/recoverCluster.js'
 export { tryMigration } from './products/store/open/migrate.js'
 export {
   type Archive,

@@ -18,7 +18,7 @@ export { ChangesError } from './server/changes/changesError.js'
 export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './products/store/app.js'
 export type { StateChange } from './products/store/read/changes.js'
 export { createStore, type Store } from './products/store/createStore.js'
-export { type CallError, isCallError } from './callError.js'
+export { type CallError, isCallError } from './products/callError.js'
 export {
   Dispatched,
   DispatchError,

@@ -1,6 +1,6 @@
 /**
- * Chooses what `.ci/run changed` checks. `node tools/changed.js files` prints the changed files, and `tests` prints the
- * test files that mirror them, each on a line.
+ * Chooses what `.ci/run changed` checks. `node tools/changed.js files` prints the changed files, each on a line. `tests`
+ * prints the test files that mirror them, and `quick` the quick tests that they can reach.
  *
  * The change is what is not committed, and also the last commit if no tracked file has changed. With `SINCE=COMMIT`, it
  * is all since that commit.
@@ -32,7 +32,12 @@ const otherMirrors = {
 }
 
 /** These read the whole source, so a change in any folder can break them. */
-const ofWholeSource = ['test/project/tidy.test.ts', 'test/project/surface.test.ts', 'test/harnesses/mutations/patches.test.ts']
+const ofWholeSource = [
+  'test/project/layout.test.ts',
+  'test/project/tidy.test.ts',
+  'test/project/surface.test.ts',
+  'test/harnesses/mutations/patches.test.ts',
+]
 
 const isTest = (path) => path.endsWith('.test.ts')
 const testsIn = (folder) => globSync('*.test.ts', { cwd: folder }).map((name) => `${folder}/${name}`)
@@ -62,5 +67,14 @@ const testsFor = (paths) => {
   ]
 }
 
-const paths = process.argv[2] === 'tests' ? testsFor(changed) : changed
+const isProduct = (path) => /^(src|streams|test)\/products\//.test(path)
+
+/** The tests of `replica` and `testing` also run a store, so they are not among these. */
+const testsOnlyLibrary = (path) =>
+  /^test\/(base|idempotency|loop|network|raft|scan|server|sinks|stateMachine|storage|values|wire)\//.test(path)
+
+/** The library imports nothing from the products (test/project/layout.test.ts), so their changes cannot break it. */
+const quickTestsFor = (paths) => [...listed('quick')].filter((test) => !(paths.every(isProduct) && testsOnlyLibrary(test)))
+
+const paths = { files: () => changed, tests: () => testsFor(changed), quick: () => quickTestsFor(changed) }[process.argv[2]]()
 for (const path of paths.filter((path) => existsSync(path)).toSorted()) console.log(path)

@@ -1,4 +1,4 @@
-import { oldSpaceHere, totalMemoryHere } from '../../streams/products/store/serve/heapLimit.js'
+import { oldSpaceHere, totalMemoryHere } from '../../streams/replica/heapLimit.js'
 
 /** The bytes that a process may take. */
 export interface Memory {

@@ -7,9 +7,6 @@ import { leaderOf } from '../../src/raft/state/server.js'
 import { present } from '../base/rx/present.js'
 import type { Autopilot } from './autopilot/autopilot.js'
 import type { Raft } from '../server/contract/raftServer.js'
-import type { Activation } from '../products/store/versions/activation.js'
-import type { FormerCode } from '../products/store/versions/formerCode.js'
-import type { ArchiveHealth } from '../products/store/archive/health.js'
 
 /** The health of a replica, for probes and people. */
 export interface ReplicaHealth {
@@ -30,18 +27,6 @@ export interface ReplicaHealth {
   readonly learners: ReadonlyArray<NodeId>
   /** The number of voters that may still fail. At a follower it is up to two seconds old. */
   readonly failureTolerance: number
-  /** The active version of a store; null before it is known. */
-  readonly version?: number | null
-  /**
-   * The progress of a store's next version, or what delays it. A version that waits does not make the replica unready.
-   */
-  readonly activation?: Activation | null
-  /**
-   * Says which members still need an old migration or old reducers to start, and so whether you can delete that code.
-   */
-  readonly formerCode?: FormerCode | null
-  /** The archive of a store that has one. It never affects `isReady`. */
-  readonly archive?: ArchiveHealth
 }
 
 /** `ended$` emits when all of the replica has stopped. The last upload to an archive may outlast its Raft server. */

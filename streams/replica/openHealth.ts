@@ -1,7 +1,4 @@
 import { type Condition, type ConditionTag, reasonAmong } from '../../src/raft/conditions.js'
-import { describeStage } from '../../src/products/store/versions/rollout.js'
-import type { Activation } from '../products/store/versions/activation.js'
-import type { ArchiveHealth } from '../products/store/archive/health.js'
 import type { ReplicaHealth } from './health.js'
 
 /*
@@ -20,15 +17,8 @@ const fixedSentences: Partial<Record<ConditionTag, string>> = {
 
 /** The health of the replica `id` for a route without a login. */
 export const openHealthOf = (id: string, health: ReplicaHealth): ReplicaHealth => {
-  const { activation, archive } = health
   const conditions = (health.conditions as ReadonlyArray<Condition>).map(openCondition)
-  return {
-    ...health,
-    reason: reasonAmong(conditions) ?? openStop(id, health),
-    conditions,
-    ...(activation && { activation: openActivation(activation, health.version ?? 0) }),
-    ...(archive && { archive: openArchive(archive) }),
-  }
+  return { ...health, reason: reasonAmong(conditions) ?? openStop(id, health), conditions }
 }
 
 /** The message of a failure may come from a user's state machine or storage. */
@@ -41,12 +31,3 @@ const openCondition = ({ _tag, message }: Condition): Condition => {
   const fixed = fixedSentences[_tag]
   return { _tag, message: fixed === undefined ? message : `${fixed} ${details}` }
 }
-
-const openActivation = (activation: Activation, active: number): Activation => {
-  if (activation._tag !== 'Failed') return activation
-  const stage = { ...activation, problem: '`rxraft status` has the details.' }
-  return { ...stage, message: describeStage(stage, active) }
-}
-
-/** A problem has its cause after a colon. */
-const openArchive = (archive: ArchiveHealth): ArchiveHealth => ({ ...archive, problem: archive.problem?.replace(/: .*/s, '.') ?? null })

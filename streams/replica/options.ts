@@ -222,3 +222,8 @@ const placeOnNetwork = (id: NodeId, cluster: string, network: ByteNetwork, optio
     )
   return { peers: foundersByName(options.peers), own: addressByName(id), listen, secret }
 }
+
+export const ownNames = ['id', 'network', 'storage', 'scheduler', 'lost', 'group'] as const
+
+/** The options of a server that a replica sets by itself, or takes in another form. */
+export type Own = (typeof ownNames)[number]

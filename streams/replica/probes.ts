@@ -38,18 +38,6 @@ export interface Probes {
   readonly handleOperators: (request: Request, response: Response, next?: () => void) => void
 }
 
-/** The metrics of a store's size. */
-export const sizeFamilies = ({
-  bytes,
-  maxBytes,
-}: {
-  readonly bytes: number
-  readonly maxBytes: number | null
-}): ReadonlyArray<MetricFamily> => [
-  gauge('state_bytes', 'The size of the state, as it counts for maxStateBytes.', bytes),
-  ...(maxBytes === null ? [] : [gauge('state_max_bytes', 'The limit of that size.', maxBytes)]),
-]
-
 /** Each condition has a sample at all times, so that a graph shows when it began and ended. */
 const conditionFamily = ({ conditions }: ReplicaHealth): MetricFamily =>
   gauge(
@@ -57,15 +45,6 @@ const conditionFamily = ({ conditions }: ReplicaHealth): MetricFamily =>
     '1 while this replica has the condition.',
     conditionTags.map((condition) => ({ labels: { condition }, value: Number(conditions.some(({ _tag }) => _tag === condition)) })),
   )
-
-const versionFamilies = ({ version = null, activation = null }: ReplicaHealth): ReadonlyArray<MetricFamily> => {
-  if (version === null) return []
-  const stages = activation === null ? [] : [{ labels: { stage: activation._tag }, value: activation.version }]
-  return [
-    gauge('state_version', 'The active version of the store.', version),
-    gauge('state_next_version', 'A version that is not active yet, by the stage of its activation.', stages),
-  ]
-}
 
 export const probesOf = (
   health: () => ReplicaHealth,
@@ -86,7 +65,6 @@ export const probesOf = (
       gauge('voters', 'Members that vote.', voters.length),
       toleranceFamily(failureTolerance),
       conditionFamily(now),
-      ...versionFamilies(now),
       ...families(),
     ])
   }

@@ -33,6 +33,8 @@ import { starting } from './runtime.js'
 import type { Site } from './site.js'
 import { explainingOwnCopy } from './ownCopy.js'
 import { watchSlowWrites } from './slowWrites.js'
+import { outsideRequests } from '../base/asyncContext.js'
+import { requireNode26 } from './nodeVersion.js'
 
 /** The properties and methods that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -73,6 +75,13 @@ export class OpenError extends BrandedError {
   }
 }
 
+/** A wrong option and an older Node reject the promise. */
+export const opening = <A>(open: () => Promise<A>): Promise<A> =>
+  outsideRequests(async () => {
+    requireNode26()
+    return open()
+  })
+
 interface Startable {
   start(): void
   readonly stopped$: Observable<StopReason>
@@ -104,12 +113,14 @@ export const openReplica = async <S extends Startable, Internals>(site: Site, se
       (all, part) => ({ ...all, ...part.health?.(server, internals) }),
       explained(healthOf(site.autopilot, raft, server.stopped$)),
     )
+  const openHealth = (): ReplicaHealth =>
+    parts.reduce((all, part) => ({ ...all, ...part.openHealth?.(all) }), openHealthOf(site.id, health()))
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [
     backups.family(),
     ...parts.flatMap((part) => part.families?.(server, internals) ?? []),
   ]
-  const probes = probesOf(() => openHealthOf(site.id, health()), raft, families, site.events.notice)
+  const probes = probesOf(openHealth, raft, families, site.events.notice)
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
   attachParts(site, service)

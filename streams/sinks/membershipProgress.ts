@@ -134,7 +134,10 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
   }
 }
 
-const isInFlight = (stage: MembershipProgress): stage is Exclude<MembershipProgress, { readonly _tag: 'Committed' } | MembershipFailure> =>
+/** True for a stage after which the change goes on. */
+export const isInFlight = (
+  stage: MembershipProgress,
+): stage is Exclude<MembershipProgress, { readonly _tag: 'Committed' } | MembershipFailure> =>
   stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
 
 /** True if the stage replaces a former one, because it reports how much more of the log the same server has. */

@@ -19,7 +19,7 @@ import { bootstrap, type Bootstrap } from '../../streams/storage/disk/bootstrap.
 import { bootstrapToJoin, type BootstrapToJoin } from '../../streams/storage/disk/bootstrapToJoin.js'
 import { type DiskOptions, diskStorage } from '../../streams/storage/disk/diskStorage.js'
 import { nodeFileSystem } from '../../streams/storage/disk/fileSystem.js'
-import { recoverCluster, type Recovery } from '../../streams/products/kv/shards/recovery/recoverCluster.js'
+import { recoverCluster, type Recovery } from '../../streams/products/recovery/recoverCluster.js'
 import { memoryStorage, type MemoryStorageOptions } from '../../streams/storage/memory/memoryStorage.js'
 import { createClock, realClock } from '../../streams/base/time/clock.js'
 import { bytes } from '../../streams/wire/codec.js'

@@ -3,164 +3,13 @@ import ts from 'typescript'
 import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
 import { isPacked } from './tidy/density.js'
-import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
+import { imports, isIn, isOurs } from './tidy/imports.js'
+import { forgetSources, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { strayEntryWrites } from './tidy/storeEntries.js'
 
 afterAll(forgetSources)
 
-/** `path → target` for each import of a source that offends. */
-const imports =
-  (offends: (imported: Import, path: string) => boolean) =>
-  (source: Source): ReadonlyArray<string> =>
-    importsOf(source)
-      .filter((imported) => offends(imported, source.path))
-      .map(({ target }) => `${source.path} → ${target}`)
-
-const isOurs = ({ written }: Import): boolean => written.startsWith('.')
-const isIn = (path: string, ...folders: ReadonlyArray<string>): boolean =>
-  folders.some((folder) => path === folder || path.startsWith(`${folder}/`))
-
 const ours = ['src', 'streams', 'cli', 'web', 'test', 'marbles', 'bench']
-
-/** Each folder with those that it may import, beside itself. streams/README.md has the picture. */
-const rooms: Record<string, ReadonlyArray<string>> = {}
-const room = (folder: string, ...below: ReadonlyArray<string>): void => {
-  rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
-}
-room('src/options')
-room('src/raft', 'src/options')
-room('src/products/service', 'src/raft')
-room('src/products/kv', 'src/products/service')
-room('src/values', 'src/products/service')
-room('src/idempotency', 'src/values')
-room('src/products/store', 'src/idempotency')
-room('src/scan', 'src/idempotency')
-room('src/products/kv/shards', 'src/products/kv')
-room('streams/base', 'src/products/service')
-room('streams/raft', 'streams/base', 'src/idempotency')
-room('streams/products/lab', 'streams/raft', 'src/products/kv/shards')
-room('streams/products/service', 'streams/raft')
-room('streams/products/kv', 'streams/products/service', 'src/products/kv/shards')
-room('streams/products/store', 'streams/products/service', 'src/products/store')
-room('streams/products/store/react', 'streams/products/store')
-room('streams/products/kv/shards', 'streams/products/kv', 'streams/products/store')
-room('streams/replica/recorder', 'streams/products/kv/shards')
-room('streams/replica', 'streams/replica/recorder')
-room('streams/products/kv', 'streams/replica')
-room('streams/testing', 'streams/products/kv')
-
-describe('imports go one way', () => {
-  const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
-  const leadsUp = imports((i, path) => {
-    const folder = Object.keys(rooms).find((name) => isIn(path, name))
-    if (isIn(path, 'streams/scan') && isIn(i.target, 'src/scan')) return false
-    return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
-  })
-
-  it('between the rooms of src and streams, so that no two import each other', () => {
-    expect(sourcesIn('src', 'streams').flatMap(leadsUp)).toEqual([])
-  })
-
-  it('and every folder there is one of the rooms', () => {
-    const folders = sourcesIn('src', 'streams').flatMap(({ path }) => /^\w+\/\w+(?=\/)/.exec(path)?.[0] ?? [])
-    expect([...new Set(folders)].sort()).toEqual(Object.keys(rooms).sort())
-  })
-
-  it.each([
-    ['streams/loop/raft.ts', '../../kv/text.js'],
-    ['streams/products/kv/text.ts', '../shards/moving.js'],
-    ['streams/products/kv/rest/keys.ts', '../../testing/cluster.js'],
-    ['streams/products/store/define/slice.ts', '../../kv/text.js'],
-    ['streams/products/store/define/slice.ts', '../../../src/kv/store.js'],
-    ['streams/products/kv/text.ts', '../store/slice.js'],
-    ['src/products/kv/store.ts', '../store/entry.js'],
-    ['src/scan/decide.ts', '../store/log/entry.js'],
-    ['streams/base/warn.ts', '../index.js'],
-    ['src/raft/step.ts', '../kv/store.js'],
-    ['src/products/kv/store.ts', '../../streams/base/warn.js'],
-  ])('a violation is detected: %s imports %s', (path, target) => {
-    expect(leadsUp(parse(path, `import type { A } from '${target}'`))).toHaveLength(1)
-  })
-
-  it.each([
-    { folder: 'streams', may: ['src'] },
-    { folder: 'cli', may: ['src', 'streams'] },
-    { folder: 'web', may: ['src', 'streams'] },
-  ])('$folder imports only $may', ({ folder, may }) => {
-    expect(sourcesIn(folder).flatMap(imports((i) => isOurs(i) && !isIn(i.target, folder, ...may)))).toEqual([])
-  })
-
-  it('a folder that does not exist is an error', () => {
-    expect(() => sourcesIn('streams/moved')).toThrow('ENOENT')
-  })
-})
-
-describe('the rooms of streams/raft', () => {
-  /** Each may import those before it. */
-  const order = [
-    'wire',
-    'storage',
-    'network',
-    'host',
-    'stateMachine',
-    'loop',
-    'sinks',
-    'server',
-    'idempotency',
-    'scan',
-    'autopilot',
-    'tabs',
-  ]
-  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/raft/${name}`))
-  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-
-  it('hold all its files', () => {
-    expect(new Set(sourcesIn('streams/raft').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
-  })
-
-  it('import one way, so that no two import each other', () => {
-    expect(sourcesIn('streams/raft').flatMap(leadsUp)).toEqual([])
-  })
-
-  it('a violation is detected, also by a type', () => {
-    const text = "import type { A } from '../scan/gate.js'\nimport { b } from '../wire/codec.js'"
-    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/scan/gate.ts'])
-  })
-})
-
-it('the rooms of streams/server import one way, and none imports the files that make a server', () => {
-  const order = ['metrics', 'life', 'options', 'changes', 'contract', 'members', 'lead', 'machine', 'calls', '']
-  const floorOf = (path: string): number => order.findIndex((name) => path.startsWith(`streams/server/${name}${name && '/'}`))
-  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-  expect(sourcesIn('streams/server').flatMap(leadsUp)).toEqual([])
-})
-
-it('the rooms of streams/products/store import one way', () => {
-  const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
-  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/products/store/${name}`))
-  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-  expect(sourcesIn(...order.map((name) => `streams/products/store/${name}`)).flatMap(leadsUp)).toEqual([])
-})
-
-describe('the rooms of src/products/store', () => {
-  /** Each may import those before it. */
-  const order = ['format', 'table', 'reduce', 'changes', 'versions', 'log', 'dispatch', 'lead', 'query', 'page', 'archive']
-  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/products/store/${name}`))
-  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
-
-  it('hold all its files', () => {
-    expect(new Set(sourcesIn('src/products/store').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
-  })
-
-  it('import one way', () => {
-    expect(sourcesIn('src/products/store').flatMap(leadsUp)).toEqual([])
-  })
-
-  it('a violation is detected', () => {
-    const text = "import type { A } from '../log/entry.js'\nimport { b } from '../format/shape.js'"
-    expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/products/store/log/entry.ts'])
-  })
-})
 
 describe('only one module writes the entries of a store', () => {
   it('in src, streams and cli', () => {
@@ -168,18 +17,17 @@ describe('only one module writes the entries of a store', () => {
   })
 
   it.each([
-    ['streams/shards/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
-    ['streams/shards/a.ts', "import { reduceEntry } from '../../src/products/store/log/entry.js'"],
-    ['streams/store/a.ts', "propose(encodeUtf8(toJson({ _tag: 'Register' })))"],
-    ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
+    ['streams/products/kv/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
+    ['streams/products/kv/a.ts', "import { reduceEntry } from '../../../src/products/store/log/entry.js'"],
+    ['streams/products/store/a.ts', "propose(encodeUtf8(toJson({ _tag: 'Register' })))"],
+    ['streams/products/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
   ])('a violation is detected: %s has %s', (path, text) => {
     expect(strayEntryWrites(parse(path, text))).toHaveLength(1)
   })
 })
 
 describe('the code of the store', () => {
-  const store = (): ReadonlyArray<Source> =>
-    sourcesIn('src/values', 'src/products/store', 'streams/products/store', 'streams/products/store/react')
+  const store = (): ReadonlyArray<Source> => sourcesIn('src/values', 'src/products/store', 'streams/products/store')
 
   it('declares and assigns one thing at a time', () => {
     expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])

@@ -10,7 +10,7 @@ import { BehaviorSubject, filter, firstValueFrom, interval, lastValueFrom, map, 
 import { json, type Snapshot, type StateMachine } from '../../streams/index.js'
 import { openRaft, openStore, restoreReplica } from '../../streams/node.js'
 import { storeOf } from '../../streams/products/store/createStore.js'
-import { openStoreOn } from '../../streams/replica/open.js'
+import { openStoreOn } from '../../streams/products/store/open/openStore.js'
 import { type FileSystem, nodeFileSystem } from '../../streams/storage/disk/fileSystem.js'
 import { internalsOfStore } from '../../streams/products/store/internals.js'
 import { freePorts } from '../e2e/processes.js'

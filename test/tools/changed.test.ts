@@ -47,6 +47,22 @@ it.each([
   expect([changed('files'), changed('tests')]).toEqual([[path], tests])
 })
 
+it.each([
+  [['streams/products/kv/x.ts'], ['test/products/kv/k.test.ts']],
+  [
+    ['streams/products/kv/x.ts', 'streams/loop/x.ts'],
+    ['test/loop/l.test.ts', 'test/products/kv/k.test.ts'],
+  ],
+])('a change of %j reaches the quick tests %j', (paths, reached) => {
+  const quick = ['test/loop/l.test.ts', 'test/products/kv/k.test.ts']
+  for (const test of quick) write(test)
+  write('test/quick.txt', quick.join('\n'))
+  commit()
+  commit()
+  for (const path of paths) write(path)
+  expect(changed('quick')).toEqual(reached)
+})
+
 it('the tests that read the whole source run after any change of TypeScript', () => {
   write('test/project/tidy.test.ts')
   commit()

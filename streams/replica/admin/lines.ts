@@ -1,9 +1,6 @@
-import { type BehaviorSubject, filter, map, mergeMap, type Observable, skip } from 'rxjs'
-import type { ReplicaChange, ReplicaState } from '../../../src/products/store/log/replica.js'
-import { declinedProblem } from '../../../src/products/store/reduce/rootReducer.js'
+import { filter, map, type Observable } from 'rxjs'
 import { toJson } from '../../../src/values/json.js'
 import type { LiveChange, LiveScan } from '../../scan/live.js'
-import { positionText } from '../../server/changes/position.js'
 import { scanReducer } from './dashboard.js'
 import type { ThrownCommand } from './lastErrors.js'
 import { scanNotation } from './notations.js'
@@ -17,43 +14,9 @@ export interface Lines {
   readonly line$: Observable<string>
 }
 
-export const storeLines = (
-  replica$: BehaviorSubject<ReplicaState>,
-  { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>,
-): Lines => ({
-  after: replica$.value.appliedIndex,
-  line$: replica$.pipe(
-    skip(1),
-    mergeMap(({ changes }) => changes.filter(({ command }) => command?.type.startsWith(prefix) ?? true)),
-    map((change) => storeLine(change, withPatches && change.patches.footprint <= maxPatchBytes)),
-  ),
-})
-
-export const thrownInStore = (replica$: Observable<ReplicaState>): Observable<ThrownCommand> =>
-  replica$.pipe(
-    filter(({ changes }) => changes.some(hasThrown)),
-    mergeMap(({ changes }) => changes.filter(hasThrown)),
-    map((change) => {
-      const text = storeLine(change, true, { at: change.now })
-      return { type: change.command!.type, bytes: text.length, line: () => text }
-    }),
-  )
-
-const hasThrown = ({ command, problem }: ReplicaChange): boolean => command !== null && problem !== null && problem !== declinedProblem
-
 /** Only a last error has a time, because other lines are read as they happen. It is null if it is not known. */
-interface Timed {
+export interface Timed {
   readonly at?: number | null
-}
-
-/** A change without a command has replaced the whole state. */
-const storeLine = (change: ReplicaChange, withPatches: boolean, time: Timed = {}): string => {
-  const { index, command, problem, patches } = change
-  const position = positionText(change)
-  if (command === null) return toJson({ index, position, outcome: 'Replaced' })
-  const outcome = hasThrown(change) ? 'Threw' : problem === null ? 'Reduced' : 'Declined'
-  const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
-  return toJson({ index, position, outcome, ...command, ...more, ...time })
 }
 
 export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>): Lines => ({

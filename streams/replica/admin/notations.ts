@@ -1,15 +1,16 @@
 import { childOf } from '../../../src/values/childOf.js'
-import { escapeKey, jsonPieces, toJson } from '../../../src/values/json.js'
-import { measureOf } from '../../../src/values/measure.js'
+import { escapeKey, toJson } from '../../../src/values/json.js'
 import { isRecord, tablesOfSlice } from '../../../src/values/state.js'
-import { internals, isTable } from '../../../src/values/tableInternals.js'
-import { indexesOf } from './showRows.js'
+import type { Caller } from './answers.js'
+import type { Range, Shown } from './protocol.js'
 
 /** How a kind of state is written as JSON for an operator. */
 export interface Notation {
   /** Converts the top level of a value into a form of JSON or a `KeyedMap`, so that a path can lead through it. */
   readonly toPlain: (value: unknown) => unknown
   readonly piecesOf: (value: unknown) => Iterable<string>
+  /** Writes the rows of a table. It returns null for any other value. Only a store has tables. */
+  readonly showTable?: (value: unknown, range: Range, write: Caller['write']) => Promise<Shown['page']> | null
 }
 
 /** It is read like a record. A copy of a large one would block the replica. */
@@ -26,7 +27,7 @@ export const partOf = (parent: unknown, key: string): unknown =>
   isMap(parent) ? parent.get(parent.has(key) || String(Number(key)) !== key ? key : Number(key)) : childOf(parent, key)
 
 /** Writes a list or a record. The mark `$more` counts the parts beyond `maxParts`. */
-function* eachPart(value: object, piecesOf: Notation['piecesOf'], maxParts = Infinity): Generator<string, void> {
+export function* eachPart(value: object, piecesOf: Notation['piecesOf'], maxParts = Infinity): Generator<string, void> {
   const keys = Array.isArray(value) ? null : isMap(value) ? [...value.keys()] : Object.keys(value)
   const { length } = keys ?? (value as ReadonlyArray<unknown>)
   yield keys === null ? '[' : '{'
@@ -39,17 +40,6 @@ function* eachPart(value: object, piecesOf: Notation['piecesOf'], maxParts = Inf
   if (length > maxParts) yield keys === null ? `,{${more}}` : `,${more}`
   yield keys === null ? ']' : '}'
 }
-
-/** The JSON of a value, with a summary in the place of each table. */
-const outlineOf = (value: unknown): Iterable<string> => {
-  if (isTable(value))
-    return [
-      JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[internals].contents).map(({ fields }) => fields.join()) } }),
-    ]
-  return isRecord(value) && measureOf(value).hasTable ? eachPart(value, outlineOf) : jsonPieces(value, Infinity, toJson)
-}
-
-export const storeNotation: Notation = { toPlain: (value) => value, piecesOf: outlineOf }
 
 /** A `Map` counts as a record if that keeps its keys apart, and otherwise becomes a list of pairs. */
 const plainMap = (map: KeyedMap): unknown => {

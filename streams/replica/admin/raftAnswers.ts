@@ -4,13 +4,12 @@ import { nameAt } from '../../../src/raft/autopilot/byName.js'
 import { type WaitOptions, whenAborted } from '../../base/abort.js'
 import { iterate } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
-import { isFailure, lineOfStage } from '../../products/kv/json/members.js'
-import { jsonOfMembers, reportedStage } from '../../products/kv/reportedStage.js'
+import { jsonOfMembers, plainStage } from '../../server/members/plainStage.js'
 import type { LiveScan } from '../../scan/live.js'
 import type { Raft } from '../../server/contract/raftServer.js'
 import type { ScanMembers } from '../../server/scanRaft.js'
 import { transferSentence } from '../../sinks/leadershipTransfer.js'
-import { membershipFailure } from '../../sinks/membershipProgress.js'
+import { isInFlight, membershipFailure } from '../../sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
 import type { Answer, Answers, Caller } from './answers.js'
 import { commandsVersionOf } from './commandsVersion.js'
@@ -36,16 +35,19 @@ export interface Administered {
   readonly scheduler: SchedulerLike
 }
 
-/** The requests that every replica answers. `store` gives the status of its store. */
-export const raftAnswers = (replica: Administered, store: () => Status['store'] = () => null): Answers => ({
+/** The fields of a status in which a store differs from other replicas. */
+export type StatusOfKind = Pick<Status, 'version' | 'activation' | 'formerCode' | 'store'>
+
+const statusOfRaft = (replica: Administered): StatusOfKind => ({ ...commandsVersionOf(serverOf(replica)), formerCode: null, store: null })
+
+/** The requests that every replica answers. */
+export const raftAnswers = (replica: Administered, statusOfKind = statusOfRaft): Answers => ({
   Status: () => {
     const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
-    const { version = null, activation = null, formerCode = null, ...health } = replica.health()
-    const progress = { term, commitIndex, lastApplied, formerCode, options: replica.options }
-    const kind = { store: store(), isScan: replica.raft.live !== undefined }
-    const versions = kind.store === null ? commandsVersionOf(serverOf(replica)) : { version, activation }
+    const progress = { term, commitIndex, lastApplied, options: replica.options }
+    const kind = { ...statusOfKind(replica), isScan: replica.raft.live !== undefined }
     const others = { addresses: addressesOf(replica), copies: replica.refusedCopies() }
-    return done({ id: replica.raft.id, ...health, ...progress, ...versions, ...others, ...kind } satisfies Status)
+    return done({ id: replica.raft.id, ...replica.health(), ...progress, ...others, ...kind } satisfies Status)
   },
   Metrics: async (_, { write }) => {
     await write(await replica.metrics())
@@ -150,13 +152,14 @@ const changingMembers =
   async ({ change }, { signal, write, log }) => {
     const other = notLeading(replica)
     if (other !== null) return other
-    const stage$ = replica.raft.changeMembership(change).progress$.pipe(map(reportedStage), takeUntil(whenAborted(signal)))
+    const stage$ = replica.raft.changeMembership(change).progress$.pipe(takeUntil(whenAborted(signal)))
     log('asks for a change of the members')
     for await (const stage of iterate(stage$)) {
-      const { _tag, ...details } = stage
-      if (_tag === 'Committed') return done({ stage: _tag, ...details })
-      if (isFailure(stage) && stage._tag !== 'NotRearranged') return failed(_tag, membershipFailure(stage))
-      await write(lineOfStage(stage))
+      const { _tag, ...details } = plainStage(stage)
+      const report = { stage: _tag, ...details }
+      if (stage._tag === 'Committed') return done(report)
+      if (!isInFlight(stage)) return failed(_tag, membershipFailure(stage))
+      await write(`${JSON.stringify(report)}\n`)
     }
     return unknown('The change goes on.')
   }

@@ -1,14 +1,16 @@
-import type { ReplicaState } from '../../../src/products/store/log/replica.js'
-import { internals, isTable } from '../../../src/values/tableInternals.js'
+import { isTable } from '../../../src/values/tableInternals.js'
 import { isRecord } from '../../../src/values/state.js'
 import { joinIntoChunks } from '../../../src/values/json.js'
 import type { Caller } from './answers.js'
-import { briefChunksOf, isMap, type Notation, partOf, storeNotation } from './notations.js'
+import { briefChunksOf, isMap, type Notation, partOf } from './notations.js'
 import { done, type Ending, refused, type RequestOf, type Shown } from './protocol.js'
-import { showRows } from './showRows.js'
 
 /** The state of a replica, or of a backup. */
-export type StateAt = Pick<ReplicaState, 'appliedIndex' | 'version'> & { readonly state: unknown }
+export interface StateAt {
+  readonly state: unknown
+  readonly appliedIndex: number
+  readonly version: number
+}
 
 /**
  * Writes a part of a state in short pieces: the rows of a table as lines, and any other value as JSON without a line
@@ -18,7 +20,7 @@ export const showState = async (
   { state, appliedIndex: index, version }: StateAt,
   { path, range, isBrief = false }: RequestOf<'State'>,
   write: Caller['write'],
-  notation: Notation = storeNotation,
+  notation: Notation,
 ): Promise<Ending> => {
   let part = notation.toPlain(state)
   for (const key of path) {
@@ -26,7 +28,8 @@ export const showState = async (
     if (child === undefined) return refused('NotFound', `There is no ${JSON.stringify(key)} ${placeOf(part, key)}`)
     part = notation.toPlain(child)
   }
-  if (isTable(part)) return done({ index, version, page: await showRows(part[internals].contents, range, write) } satisfies Shown)
+  const page = notation.showTable?.(part, range, write) ?? null
+  if (page !== null) return done({ index, version, page: await page } satisfies Shown)
   if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is not a table: leave out the options for rows.')
   for (const piece of isBrief ? briefChunksOf(part, notation) : joinIntoChunks(notation.piecesOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)

@@ -2,68 +2,17 @@ import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable,
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
-import type { TimeSliced } from '../../../src/timeSlices.js'
-import { noRollout } from '../../../src/products/store/versions/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
 import { isForBackup, type ReplayOptions } from '../../server/changes/changes.js'
 import { defaultTuning } from '../../server/options/options.js'
 import type { Raft } from '../../server/contract/raftServer.js'
-import { inTimeSlices } from '../../stateMachine/inTimeSlices.js'
 import type { Snapshot } from '../../storage/storage.js'
-import type { Store } from '../../products/store/createStore.js'
-import { linearizableReads } from '../../products/store/read/linearizableReads.js'
-import type { StoreInternals } from '../../products/store/internals.js'
-import { emptyClients, type ReplicaState } from '../../../src/products/store/log/replica.js'
-import { noReceipts } from '../../../src/products/store/log/receipts.js'
-import { noSweeps } from '../../../src/products/store/log/sweeps.js'
-import { inPieces, snapshotOf } from '../../products/store/log/snapshots.js'
-import { BackupError, type Contents, type LazySnapshot } from './format.js'
+import { linearizableReads } from '../../server/calls/linearizableReads.js'
+import { BackupError, type Contents } from './format.js'
 import type { ReadEnding } from '../../sinks/reading.js'
 import { stopped } from '../../sinks/stopped.js'
-
-/** The present state of a store. */
-export const storeContents = async (
-  store: Pick<Store<unknown>, 'read' | 'raft'>,
-  { replica$, scheduler }: StoreInternals,
-  options: WaitOptions,
-): Promise<Contents> => {
-  const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler))
-  return contentsOf(log, snapshot, snapshot.index)
-}
-
-/**
- * Sessions are named by indexes, which a restored cluster uses again. So a backup has none, and not the key that signs
- * those of pages.
- */
-const trimForBackup = (replica: ReplicaState): ReplicaState => ({
-  ...replica,
-  clients: emptyClients(),
-  receipts: noReceipts,
-  sweeps: noSweeps,
-  pagesKey: null,
-  hashCheck: null,
-  rollout: noRollout,
-  pendingParts: null,
-  attemptMarkers: [],
-})
-
-/** The header of a backup has the length of its snapshot. So this serializes the replica once, only to count. */
-export const prepareSnapshot = async (replica: ReplicaState, scheduler: SchedulerLike): Promise<LazySnapshot> => {
-  const pieces = { [Symbol.iterator]: inPieces(trimForBackup(replica)).pieces }
-  return { pieces, length: await firstValueFrom(inTimeSlices(scheduler, () => countBytes(pieces))) }
-}
-
-function* countBytes(pieces: Iterable<Uint8Array>): TimeSliced<number> {
-  let bytes = 0
-  for (const { length } of pieces) {
-    bytes += length
-    yield
-  }
-  return bytes
-}
 
 /** The state may be replaced by a newer one while it is read. */
 const maxAttempts = 5
@@ -100,7 +49,8 @@ export const raftContents = <C>(
 
 const none = new Uint8Array(0)
 
-const contentsOf = (log: Log, { index, data }: Snapshot, last: LogIndex): Contents => {
+/** A snapshot, and the entries after it up to `last`. */
+export const contentsOf = (log: Log, { index, data }: Snapshot, last: LogIndex): Contents => {
   const configuration = log.configurationAt(last > log.base.index ? last : log.base.index)
   return {
     base: { index, term: log.termAt(index) ?? log.base.term },

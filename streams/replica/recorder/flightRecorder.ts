@@ -12,16 +12,13 @@ import {
   Subscription,
   takeUntil,
 } from 'rxjs'
-import { rootGroup } from '../../../src/products/kv/part.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { mapGroup } from '../../../src/products/kv/shards/map.js'
 import type { Inspection } from '../../loop/run.js'
 import { plainSteps } from '../../loop/throughImmer.js'
 import { having, scheduler as aScheduler, text, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { defaultClock } from '../../server/options/options.js'
 import type { Raft } from '../../server/contract/raftServer.js'
-import type { ShardedServer } from '../../products/kv/shards/shardedServer.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { checkpointOf } from './checkpoint.js'
 import { digestOf } from './digest.js'
@@ -71,10 +68,7 @@ type Recorded = Pick<Raft, 'inspect$' | 'stopped$'>
  * flightRecorder(server, { directory: './data/n1/steps' }).subscribe((warning) => console.warn(warning))
  * server.start()
  */
-export const flightRecorder = (
-  server: Recorded | Pick<ShardedServer, 'raft' | 'servers$'>,
-  options: FlightRecorderOptions,
-): Observable<string> => {
+export const flightRecorder = (server: Recorded | RecordedMachine, options: FlightRecorderOptions): Observable<string> => {
   const { failure$, ...tuned } = checked(options, defaults, {
     failure$: having('subscribe'),
     directory: text,
@@ -87,7 +81,7 @@ export const flightRecorder = (
     // In virtual time, stalls of this process mean nothing.
     if (isRealTime(options.scheduler)) subscriber.add(stall$.subscribe((stall) => recording.noteStall(stall)))
     subscriber.add(failure$.subscribe((text) => recording.noteFailure(text)))
-    const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: rootGroup, raft: server })
+    const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: 0, raft: server })
     return groups$.pipe(mergeMap(({ group, raft }) => recorded(raft, new Recorder(recording, group)))).subscribe(subscriber)
   })
 }
@@ -97,10 +91,15 @@ interface RecordedGroup {
   readonly raft: Recorded
 }
 
-/** The servers of a machine: that of the map, and each other one before it starts. */
-const groupsOf = ({ raft, servers$ }: Pick<ShardedServer, 'raft' | 'servers$'>): Observable<RecordedGroup> =>
+/** A machine with several groups. It runs for as long as its own `raft`. */
+interface RecordedMachine extends RecordedGroup {
+  readonly servers$: Observable<ReadonlyMap<number, RecordedGroup>>
+}
+
+/** Emits the machine's own server, and each other one before it starts. */
+const groupsOf = ({ group, raft, servers$ }: RecordedMachine): Observable<RecordedGroup> =>
   merge(
-    of({ group: mapGroup, raft }),
+    of({ group, raft }),
     servers$.pipe(
       startWith(new Map<number, never>()),
       pairwise(),

@@ -15,17 +15,17 @@ import type { Alarm } from '../simulate/alarm.js'
 import { Gate } from '../simulate/gate.js'
 import { MonotonicClock } from '../simulate/monotonicClock.js'
 import { TraceHash } from '../simulate/traceHash.js'
-import type { Story } from '../../products/store/simulate/story.js'
+import type { Story } from './story.js'
 import type { Time } from './time.js'
 
 /** The simulated process whose code runs now, also after an `await`. */
 export const running = new AsyncLocalStorage<Process | undefined>()
 
-/** The things that all parts of a run share. */
-export interface Run {
+/** The things that all processes in one virtual time share. */
+export interface VirtualRun<Rule extends string = string> {
   readonly seed: number
   readonly time: Time
-  readonly story: Story
+  readonly story: Story<Rule>
   /** The wall clock at the beginning. */
   readonly startsAt: number
   /** Gets each step of each Raft server, and its time. */
@@ -94,7 +94,7 @@ export class Process {
 
   constructor(
     readonly name: string,
-    readonly run: Run,
+    readonly run: VirtualRun,
     { start = 0, clockErrorMs = () => 0, globals = () => ({}) }: ProcessOptions = {},
   ) {
     this.gate = new ProcessGate(run.time.application, this.enter)

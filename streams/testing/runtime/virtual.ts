@@ -1,11 +1,11 @@
 import { withSimulatedGlobals } from './globals.js'
-import { Process, type Run } from './process.js'
+import { Process, type VirtualRun } from './process.js'
 import { drive } from './time.js'
 
 const maxActionsAtOnce = 1_000_000
 
 /** Lets the time of a run pass until `main` has ended, or the run has failed. `main` is the code of the operator. */
-export const inVirtualTime = (run: Run, main: (operator: Process) => Promise<void>): Promise<void> => {
+export const inVirtualTime = (run: VirtualRun, main: (operator: Process) => Promise<void>): Promise<void> => {
   const { time, story } = run
   const operator = new Process('the test', run)
   operator.after(0, () => void main(operator).then(() => operator.end(), operator.threw))

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { type Notation, scanNotation, storeNotation } from '../../../streams/replica/admin/notations.js'
+import { type Notation, scanNotation } from '../../../streams/replica/admin/notations.js'
+import { storeNotation } from '../../../streams/products/store/admin/storeNotation.js'
 import { showState } from '../../../streams/replica/admin/showState.js'
 
 /** A replica does its other work between two pieces. */

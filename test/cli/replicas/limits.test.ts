@@ -8,7 +8,7 @@ import { nodeId } from '../../../src/raft/ids.js'
 import { accessOf } from '../../../streams/replica/admin/access.js'
 import type { Answers, Caller } from '../../../streams/replica/admin/answers.js'
 import { follow, maxWaiting } from '../../../streams/replica/admin/follow.js'
-import { storeLines } from '../../../streams/replica/admin/lines.js'
+import { storeLines } from '../../../streams/products/store/admin/storeLines.js'
 import { adminFrame, done, elsewhere, type Ending, maxRequestBytes } from '../../../streams/replica/admin/protocol.js'
 import { type Administered, raftAnswers } from '../../../streams/replica/admin/raftAnswers.js'
 import { maxCallers, serveAdmin, stallMs } from '../../../streams/replica/admin/serve.js'
@@ -18,6 +18,7 @@ import { tableFrom } from '../../../streams/store.js'
 import { type ReplicaState, wholeStateChange } from '../../../src/products/store/log/replica.js'
 import { closeAll, start as startServer } from '../../network/tcp/cluster.js'
 import { start } from './site.js'
+import { storeNotation } from '../../../streams/products/store/admin/storeNotation.js'
 
 const welcome = { id: nodeId('n1'), cluster: 'shop' }
 
@@ -137,7 +138,12 @@ describe('an answer', () => {
     const state = { table: tableFrom(Object.entries(record)), record: { a: { b: { c: { record } } } } }
     const lengths: number[] = []
     const request = { _tag: 'State', path: [name], range: name === 'table' ? { limit: null } : {}, isStale: true } as const
-    await showState({ state, appliedIndex: 1, version: 1 }, request, ({ length }) => Promise.resolve(void lengths.push(length)))
+    await showState(
+      { state, appliedIndex: 1, version: 1 },
+      request,
+      ({ length }) => Promise.resolve(void lengths.push(length)),
+      storeNotation,
+    )
     expect(lengths.length).toBeGreaterThan(4)
     expect(Math.max(...lengths)).toBeLessThan(66_000)
   })

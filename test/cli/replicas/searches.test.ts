@@ -6,6 +6,7 @@ import { showState } from '../../../streams/replica/admin/showState.js'
 import { openStore } from '../../../streams/node.js'
 import { slice, table } from '../../../streams/store.js'
 import { Site, start } from './site.js'
+import { storeNotation } from '../../../streams/products/store/admin/storeNotation.js'
 
 /* The store, the command line, a backup and the dashboard must find the rows of one model. */
 
@@ -43,7 +44,12 @@ const inDashboard = async (values: ReadonlyArray<Value>) => {
   const range = rangeIn(new URLSearchParams({ rows: '', by: 'team,owner', search: JSON.stringify(values) }))
   const pieces: unknown[] = []
   const request = { _tag: 'State', path: ['work'], range, isStale: false } as const
-  await showState({ state: store.getState(), appliedIndex: 1, version: 1 }, request, (piece) => Promise.resolve(void pieces.push(piece)))
+  await showState(
+    { state: store.getState(), appliedIndex: 1, version: 1 },
+    request,
+    (piece) => Promise.resolve(void pieces.push(piece)),
+    storeNotation,
+  )
   return keysIn(pieces.join())
 }
 

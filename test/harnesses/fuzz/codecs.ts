@@ -14,7 +14,7 @@ import {
   encodeSnapshot,
 } from '../../../src/products/kv/index.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../../streams/products/kv/batchCodec.js'
-import { encodePiece, parameters, splitUrl } from '../../../streams/base/http/path.js'
+import { encodePiece, parameters, splitUrl } from '../../../streams/products/kv/url.js'
 import { sseReader } from '../../../streams/base/http/sse.js'
 import { messageIn } from '../../../streams/products/kv/json/events.js'
 import { jsonOfChange } from '../../../streams/products/kv/json/items.js'

@@ -1,4 +1,4 @@
-import { isWarning } from '../../../streams/products/store/simulate/story.js'
+import { isWarning } from '../../../streams/testing/runtime/story.js'
 import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
 import { holdersOfLead, keepsThinLeader, slownessMs } from './possible.js'
 import { judgeCalm, judgeCommits, judgeElections, judgeReads, judgeVerdicts, leaderAt, unless, type Violation } from './rules.js'

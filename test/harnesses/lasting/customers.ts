@@ -1,4 +1,4 @@
-import { messageOf } from '../../../streams/products/store/simulate/story.js'
+import { messageOf } from '../../../streams/testing/runtime/story.js'
 import type { Bill, Order, Shop } from './application.js'
 import type { Cluster } from './cluster.js'
 import type { Host } from './host.js'

@@ -13,13 +13,13 @@ import { messageByteLength } from '../../../streams/wire/message.js'
 import { EventLoop } from '../../../streams/products/store/simulate/cluster/eventLoop.js'
 import { SimulatedPort } from '../../../streams/products/store/simulate/cluster/port.js'
 import { founders } from '../../../streams/products/store/simulate/cluster/replica.js'
-import { Process, ProcessGate, randomFor, type Run } from '../../../streams/testing/runtime/process.js'
+import { Process, ProcessGate, randomFor, type VirtualRun } from '../../../streams/testing/runtime/process.js'
 import { SimulatedDisk } from '../../../streams/testing/simulate/simulatedDisk.js'
 import { withThinLinks } from '../../../streams/testing/simulate/thinLinks.js'
 import type { OpenShop, Release, Shop } from './application.js'
 
 interface Surroundings {
-  readonly run: Run
+  readonly run: VirtualRun
   readonly network: MemoryNetwork
   readonly openShop: OpenShop
   readonly onElected: () => void

@@ -6,7 +6,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
-import { cut } from '../../../streams/products/store/simulate/story.js'
+import { cut } from '../../../streams/testing/runtime/story.js'
 import { commitOf, lastRelease } from '../../releases/commits.js'
 import { changedSince } from '../mutations/changedSince.js'
 import { quickScenes } from './quick.js'

@@ -1,7 +1,7 @@
 import { filter } from 'rxjs'
 import { type MemoryNetwork, memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import type { Packet } from '../../../streams/products/store/simulate/cluster/port.js'
-import { randomFor, type Run } from '../../../streams/testing/runtime/process.js'
+import { randomFor, type VirtualRun } from '../../../streams/testing/runtime/process.js'
 
 const minReportBytes = 32
 
@@ -13,7 +13,7 @@ const isReport = (packet: Packet): boolean => {
 }
 
 /** The seed decides whether a replica learns at once that another one's process has ended. */
-export const networkOf = ({ seed, time }: Run, hasReports: boolean): MemoryNetwork => {
+export const networkOf = ({ seed, time }: VirtualRun, hasReports: boolean): MemoryNetwork => {
   const random = randomFor(seed, 'network')
   const network = memoryNetwork({ scheduler: time.application, random, delayMs: { min: 1, max: 5 }, tellsEnds: random() < 0.5 })
   if (hasReports) return network

@@ -1,7 +1,7 @@
 import { randomFor } from '../../../streams/testing/runtime/process.js'
 import { Time } from '../../../streams/testing/runtime/time.js'
 import { inVirtualTime } from '../../../streams/testing/runtime/virtual.js'
-import { Story } from '../../../streams/products/store/simulate/story.js'
+import { Story } from '../../../streams/testing/runtime/story.js'
 import { busyCourses } from './busyCourses.js'
 import { closeEach, type Findings, holdFaults, stayHealthy, testPromise } from './courses.js'
 import { judgeSafety, type Violation } from './rules.js'

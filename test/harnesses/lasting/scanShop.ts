@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
 import { raftAnswers } from '../../../streams/replica/admin/raftAnswers.js'
-import { openRaftOn } from '../../../streams/replica/open.js'
+import { openRaftOn } from '../../../streams/replica/openRaft.js'
 import type { Replica } from '../../../streams/replica/replica.js'
 import { scanMachine } from '../../../streams/scan/scanMachine.js'
 import { createScanServer } from '../../../streams/scan/scanServer.js'

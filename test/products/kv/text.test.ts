@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { key, keyOfBytes } from '../../../src/products/service/key.js'
-import { decodePiece, encodePiece } from '../../../streams/base/http/path.js'
+import { decodePiece, encodePiece } from '../../../streams/products/kv/url.js'
 import { isText, keyOfText, textOfKey } from '../../../streams/products/kv/text.js'
 
 const byteOrderMark = '\uFEFFbegins'

@@ -1,4 +1,5 @@
 import ts from 'typescript'
+import { isIn } from './imports.js'
 import { importsOf, offences, type Source } from './source.js'
 
 const writer = 'src/products/store/log/entry.ts'
@@ -15,7 +16,8 @@ const serializesEntry = (node: ts.Node): boolean =>
 /** The places at which a source builds or serializes an entry of a store, and must leave that to `writer`. */
 export const strayEntryWrites = (source: Source): ReadonlyArray<string> => {
   if (source.path === writer) return []
-  if (source.path.split('/')[1] === 'store') return offences(source, (node) => isBatchLiteral(node) || serializesEntry(node))
+  if (isIn(source.path, 'src/products/store', 'streams/products/store'))
+    return offences(source, (node) => isBatchLiteral(node) || serializesEntry(node))
   const imported = importsOf(source).flatMap(({ target, values }) => (target === writer ? values : []))
   const forbidden = imported.filter((name) => !forOutsiders.includes(name))
   return [...forbidden.map((name) => `${source.path} → ${name}`), ...offences(source, isBatchLiteral)]

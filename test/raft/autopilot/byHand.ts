@@ -15,10 +15,11 @@ import { Cluster } from '../../../streams/products/store/simulate/cluster/cluste
 import { AppMachine, type Running } from '../../../streams/products/store/simulate/cluster/machine.js'
 import type { Packet } from '../../../streams/products/store/simulate/cluster/port.js'
 import { filesOf, type Volume } from '../../../streams/products/store/simulate/cluster/volume.js'
-import type { Process, Run } from '../../../streams/testing/runtime/process.js'
+import type { Process } from '../../../streams/testing/runtime/process.js'
 import { Time } from '../../../streams/testing/runtime/time.js'
 import { inVirtualTime } from '../../../streams/testing/runtime/virtual.js'
-import { Story } from '../../../streams/products/store/simulate/story.js'
+import { Story } from '../../../streams/testing/runtime/story.js'
+import type { StoreRun } from '../../../streams/products/store/simulate/story.js'
 
 export const writes = slice({
   name: 'writes',
@@ -39,7 +40,7 @@ export class ClusterByHand extends Cluster {
   onState: (server: Server, machine: AppMachine) => void = () => undefined
   private readonly incarnations = new WeakMap<Volume, string | null>()
 
-  constructor(run: Run, operator: Process) {
+  constructor(run: StoreRun, operator: Process) {
     super(app, run, operator)
     this.disturbances = 1 // The protocol never rests.
     const join = this.network.join.bind(this.network)
@@ -148,7 +149,7 @@ export const playByHand = async (
   startsAt = 0,
 ): Promise<string | null> => {
   const time = new Time()
-  const run: Run = { seed, time, story: new Story(time), startsAt }
+  const run: StoreRun = { seed, time, story: new Story(time), startsAt }
   await inVirtualTime(run, (operator) => history(new ClusterByHand(run, operator)))
   const { failure } = run.story
   return failure && `${failure.rule} at ${failure.atMs} ms: ${failure.message}`

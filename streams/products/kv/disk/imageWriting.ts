@@ -9,7 +9,7 @@ import { firstPage, firstTransaction, type PagesFile, rootAt, type Tree } from '
  * The image of a database is the file of that database without its free pages. Each page comes after the pages that it
  * names, and gets the next number. So the last one is the list of the tables.
  *
- *   in place of the two headers: the header of an image (src/products/kv/image.ts), a random name of this image, and zeros
+ *   in place of the two headers: the header of an image (src/products/kv/image.ts), a random name, and zeros
  *   the pages, with zeros in all bytes that belong to no row
  *
  * It has no checksum but those of its rows, which were made when the rows were written.

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { processText } from '../../../replica/recorder/processMetrics.js'
 import { liveHeaders } from '../../../base/http/live.js'
-import { splitUrl } from '../../../base/http/path.js'
+import { splitUrl } from '../url.js'
 import { noUsersYet } from '../auth/clientPort.js'
 import { withoutCertificate, withoutUsers } from './certificateUser.js'
 import type { EtcdContext } from './context.js'

@@ -1,5 +1,5 @@
 import { Subscription } from 'rxjs'
-import { splitUrl } from '../../../base/http/path.js'
+import { splitUrl } from '../url.js'
 import type { EtcdContext } from './context.js'
 import { healthAt, type ProbeAnswer } from './health.js'
 import { errorCodes } from './http2/frame.js'

@@ -21,7 +21,8 @@ import { present } from '../../../base/rx/present.js'
 import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Membership } from '../../../server/contract/membershipRequest.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
-import { type ReportedStage, reportedStage } from '../reportedStage.js'
+import type { ReportedStage } from '../reportedStage.js'
+import { plainStage } from '../../../server/members/plainStage.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type Overloaded } from './outcome.js'
 import { isInFlight, type Peers, type Refused } from './peers.js'
 
@@ -122,7 +123,7 @@ export class Members {
     return this.list(this.options.leaderWaitMs).pipe(
       withLatestFrom(raft.state$),
       filter(([outcome]) => outcome._tag === 'Listed' && isMadeIn(change, outcome.configuration)),
-      map(([, { log }]) => reportedStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
+      map(([, { log }]) => plainStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
     )
   }
 

@@ -2,7 +2,7 @@ import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
 import { LeaseId, Revision } from '../../../../src/products/kv/ids.js'
 import { type Key, keyOfBytes } from '../../../../src/products/service/key.js'
-import { decodePiece, encodePiece } from '../../../base/http/path.js'
+import { decodePiece, encodePiece } from '../url.js'
 import { keyOfText } from '../text.js'
 import type { WatchedPart, WatchEvent, WatchMessage } from '../transport.js'
 

@@ -8,7 +8,7 @@ import { type Key, keyOfBytes, type KeyRange, single, withPrefix } from '../../.
 import type { KvAnswer } from '../../../../src/products/kv/result.js'
 import { rangeCommand } from '../rangeOptions.js'
 import { bytesOfValue, keyOfText } from '../text.js'
-import type { BadText } from '../../../base/http/path.js'
+import type { BadText } from '../url.js'
 import { commaSeparated } from '../../../base/http/chunks.js'
 import { base64, bytesOf, piecesOfKeyValue, piecesOfRange } from './items.js'
 

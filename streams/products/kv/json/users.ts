@@ -6,7 +6,7 @@ import { type Auth, root } from '../../../../src/products/kv/auth/state.js'
 import { between, from, isSingle, type Key, key, type KeyRange, single, withPrefix } from '../../../../src/products/service/key.js'
 import type { Login } from '../auth/logIn.js'
 import { keyOfName, textOfKey } from '../text.js'
-import type { BadText } from '../../../base/http/path.js'
+import type { BadText } from '../url.js'
 import { type Form, form, jsonIn, onText, Typed } from './txn.js'
 
 /* Users and roles as JSON. Unknown fields are refused, since a misspelt range would allow what it should not. */

@@ -5,7 +5,7 @@ import type { Caller } from '../../../../src/products/service/caller.js'
 import { HistoryId } from '../../../../src/products/kv/ids.js'
 import { serial, sessionId } from '../../../../src/products/service/ids.js'
 import { key } from '../../../../src/products/service/key.js'
-import { type BadText, naturalIn } from '../../../base/http/path.js'
+import { type BadText, naturalIn } from '../url.js'
 
 /**
  * The caller, from the headers `idempotency-key`, or `rxraft-session`, `rxraft-serial` and `rxraft-first-unanswered`.

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { either } from 'fp-ts'
 import { type Revision, revision } from '../../../../src/products/kv/ids.js'
-import { type BadText, naturalIn } from '../../../base/http/path.js'
+import { type BadText, naturalIn } from '../url.js'
 
 /** The condition of a write, from `if-match` and `if-none-match`. */
 export type Condition =

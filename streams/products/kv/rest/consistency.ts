@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { ReadOptions } from '../../../sinks/reads.js'
-import type { BadText } from '../../../base/http/path.js'
+import type { BadText } from '../url.js'
 
 export type Consistency = Required<ReadOptions>['consistency']
 

@@ -7,7 +7,7 @@ import { type HttpAnswer, json } from '../../../base/http/answer.js'
 import { refused } from './refused.js'
 import { callerOf } from './caller.js'
 import { badRequest, execute } from './execute.js'
-import { type BadText, naturalIn, parameters } from '../../../base/http/path.js'
+import { type BadText, naturalIn, parameters } from '../url.js'
 import type { Route } from './route.js'
 import { reply } from '../../../base/http/send.js'
 

@@ -14,7 +14,8 @@ import type { Gateway } from '../gateway/gateway.js'
 import { type ChangeOutcome, Members, type MembersOptions } from '../gateway/members.js'
 import { indeterminate } from '../gateway/outcome.js'
 import type { NotRearranged } from '../notRearranged.js'
-import { type ReportedStage, reportedStage } from '../reportedStage.js'
+import type { ReportedStage } from '../reportedStage.js'
+import { plainStage } from '../../../server/members/plainStage.js'
 import { unreachable } from './newcomers.js'
 import { refusedByMap } from './shards.js'
 import { unknownEnd$ } from '../shards/rearranging.js'
@@ -105,6 +106,6 @@ const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Mem
       }
       return ids.length > 0 && added.every(isIn) && remove.every((id) => added.includes(id) || !ids.includes(id))
     }),
-    map(({ log }) => reportedStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
+    map(({ log }) => plainStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
   )
 }

@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import type { Range } from '../../../../src/products/kv/command.js'
 import { key, type KeyRange, withPrefix } from '../../../../src/products/service/key.js'
 import { bounds, rangeCommand, type RangeOptions, sortables } from '../rangeOptions.js'
-import { type BadText, naturalIn, parameters } from '../../../base/http/path.js'
+import { type BadText, naturalIn, parameters } from '../url.js'
 
 /** The numbers in a query. `limit` is from 1 on: an empty page with `more` would lead a client round in circles. */
 const numbers = ['limit', 'revision', ...bounds] as const

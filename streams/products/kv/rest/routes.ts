@@ -1,5 +1,5 @@
 import { type HttpAnswer, problem } from '../../../base/http/answer.js'
-import { splitUrl } from '../../../base/http/path.js'
+import { splitUrl } from '../url.js'
 import { onBackup } from './backup.js'
 import { onBatch } from './batch.js'
 import { onFollow, onPage } from './dashboard.js'

@@ -15,7 +15,7 @@ import { positionIn, routedWatch } from './router/routedWatch.js'
 import { userIn } from './rights.js'
 import { reply } from '../../../base/http/send.js'
 import type { Route } from './route.js'
-import { naturalIn, parameters } from '../../../base/http/path.js'
+import { naturalIn, parameters } from '../url.js'
 import { subscribeFor } from '../../../base/http/requestScope.js'
 
 /**

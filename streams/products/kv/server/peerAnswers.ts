@@ -12,7 +12,8 @@ import { ledByMap, undoneByMap } from '../notRearranged.js'
 import { decodeQuestion, encodeJson, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
 import type { SubmitOptions } from './executor.js'
-import { type ReportedStage, reportedStage } from '../reportedStage.js'
+import type { ReportedStage } from '../reportedStage.js'
+import { plainStage } from '../../../server/members/plainStage.js'
 
 export interface PeerAnswersOptions {
   readonly raft: Pick<Raft, 'changeMembership' | 'transferLeadership' | 'metrics$'>
@@ -90,7 +91,7 @@ const forgotten: ReadonlyArray<ReportedStage> = [{ _tag: 'Indeterminate', index:
 
 /** The stages of a change of members that were not yet sent to the server which asked for it. */
 class UnsentStages {
-  private stages: ReadonlyArray<Parameters<typeof reportedStage>[0]> = []
+  private stages: ReadonlyArray<Parameters<typeof plainStage>[0]> = []
   private readonly added$ = new Subject<null>()
 
   constructor({ progress$ }: MembershipStory) {
@@ -105,7 +106,7 @@ class UnsentStages {
     return defer(() => (this.stages.length > 0 ? of(null) : this.added$)).pipe(
       take(1),
       map(() => {
-        const reported = this.stages.map(reportedStage)
+        const reported = this.stages.map(plainStage)
         this.stages = []
         return reported
       }),

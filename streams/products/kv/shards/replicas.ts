@@ -9,7 +9,7 @@ import type { Group, Host } from '../../../server/host.js'
 import type { Founders } from '../../../storage/hostStorage.js'
 import type { StorageError } from '../../../storage/storage.js'
 import type { KvServer } from '../server/kvServer.js'
-import type { Rebootstrap } from './recovery/rebootstrap.js'
+import type { Rebootstrap } from './rebootstrap.js'
 
 export interface ReplicasOptions {
   readonly host: Host

@@ -30,7 +30,7 @@ import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
 import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
-import { rebootstrap } from './recovery/rebootstrap.js'
+import { rebootstrap } from './rebootstrap.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
 
@@ -56,6 +56,8 @@ export interface ShardedServer extends Disposing {
   close(): Close
   /** Ends at once, like a killed process. */
   kill(): void
+  /** The number of the map's group. */
+  readonly group: number
   /** The Raft server of the map, which runs for as long as the machine. */
   readonly raft: Store<unknown>['raft']
   /** Where the replicas are and should be; replays the last map that is known here. */
@@ -179,6 +181,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
 
   return {
     id: host.id,
+    group: mapGroup,
     raft: store.raft,
     start: () => {
       store.start()

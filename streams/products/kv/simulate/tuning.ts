@@ -1,14 +1,10 @@
+import { hashCheckMs, sessionTtls } from '../../service/simulated.js'
 import type { KvServerOptions } from '../server/options.js'
 import type { Tuning } from '../../../server/options/options.js'
 import { oneOf } from '../../../testing/simulate/random.js'
 
-/** Sessions that end while their clients are cut off, in a quarter of the runs. */
-export const sessionTtls = [600_000, 600_000, 600_000, 4_000] as const
 /** A history that is so short that a watch may fall behind it, in a third of the runs. */
 const compactions = [null, null, { keepRevisions: 20, everyMs: 1_000 }] as const
-
-/** Several checks in each run, also during its faults. */
-export const hashCheckMs = 2_000
 
 /** What all servers of a run have in common. Each seed draws its own. */
 export type ServiceTuning = Required<Pick<KvServerOptions, 'sessionTtlMs' | 'compaction' | 'firstLimits' | 'hashCheckMs'>>

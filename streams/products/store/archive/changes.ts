@@ -79,7 +79,8 @@ const findBounds = async (
 ): Promise<readonly [from: number, to: number]> => {
   const { inventory } = reader
   const spans = [...inventory.segments, ...inventory.bases.map((base) => ({ ...base, after: base.index - 1, fromMs: base.timeMs }))]
-  const [start, end] = [inventory.bases[0]?.index ?? 0, lastIndexOf(inventory)]
+  const start = inventory.bases[0]?.index ?? 0
+  const end = lastIndexOf(inventory)
   const from = spans.reduce((min, span) => (span.timeMs >= sinceMs ? Math.min(min, span.after) : min), end)
   let to = spans.reduce((max, span) => (span.fromMs <= untilMs ? Math.max(max, span.index + 1) : max), 0)
   for await (const index of followUntimed(reader, Math.max(start, to - 1))) to = index + 1

@@ -3,6 +3,7 @@ import { encodeEntry, isReduce, type LoggedReduce, type StoreEntry } from '../..
 import type { ReceivedBatch } from '../../../../src/products/store/lead/inflight.js'
 import type { StoreResult } from '../../../../src/products/store/log/replica.js'
 import type { Proposal, ProposalProgress } from '../../../sinks/proposal.js'
+import { retryMs } from '../../../server/calls/linearizableReads.js'
 
 /** The result of an entry. `mayBeApplied`: an earlier try may have been executed too. */
 export interface ExecutionResult<R = StoreResult> {
@@ -24,9 +25,6 @@ export type SentBatch = LoggedReduce & { readonly isRetry?: boolean; readonly is
 
 /** Brings an entry or a batch into the log, and emits its result once. */
 export type Execute<Entry = StoreEntry | SentBatch> = (entry: Entry, onAttempt?: OnAttempt) => Observable<ExecutionResult>
-
-/** The pause between two attempts, while there is no leader. */
-export const retryMs = 50
 
 /** Proposes again after each failure, until the entry is applied here. Emits its result once. */
 export const proposeUntilApplied = (

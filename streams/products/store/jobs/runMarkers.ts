@@ -21,8 +21,9 @@ const noStall: Stall = { forMs: 0, afterMs: 0 }
 const row = 'marker'
 
 /**
- * The attempt markers (src/products/store/log/attempts.ts) of one job at one replica. A run gets one if it has outlived a
- * leader, or if the job's last run here has blocked the event loop. Other runs cost no write, and delay no election.
+ * The attempt markers (src/products/store/log/attempts.ts) of one job at one replica. A run gets one if it has
+ * outlived a leader, or if the job's last run here has blocked the event loop. Other runs cost no write, and delay no
+ * election.
  */
 export class RunMarkers {
   #stall = noStall

@@ -152,7 +152,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   )
 }
 
-/** The same work, which waits for the commit of each attempt marker (src/products/store/log/attempts.ts) that it yields. */
+/** The same work, which waits for the commit of each attempt marker that it yields. */
 const committingMarkers = <T>(work: MarkedWork<T>, commitMarker: (marker: MarkerEntry) => Observable<unknown>): Iterator<unknown, T> => ({
   next: () => {
     const step = work.next()

@@ -1,21 +1,11 @@
-import { present } from '../../../base/rx/present.js'
 import { clockOf } from '../../../base/time/defaultClock.js'
 import type { Protocol } from '../../../loop/router.js'
-import { hashAlarmFamily } from '../../../server/metrics/metricFamilies.js'
 import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../../../storage/disk/layout.js'
 import { textFile } from '../../../storage/disk/textFile.js'
-import type { Store } from '../createStore.js'
-import type { StoreInternals } from '../internals.js'
-import { dueFamilies } from '../jobs/due/metrics.js'
-import { scheduleFamilies } from '../jobs/metrics.js'
-import { clockFamily } from '../lead/wrongClock.js'
-import { pageFamilies } from '../serve/metrics.js'
 import { type Abstention, createAbstention } from '../versions/abstention.js'
 import { type Archiving, archiving, type Backlog } from '../archive/archiving.js'
 import { type ArchiveOptions, tunedArchive } from '../archive/options.js'
 import { createGossip } from '../../../replica/gossip.js'
-import type { Part } from '../../../replica/part.js'
-import { sizeFamilies } from '../../../replica/probes.js'
 import { QuickRestarts, type QuickRestartsOptions } from '../restart/quickRestarts.js'
 import { restartFile } from '../restart/restartFile.js'
 import type { Site } from '../../../replica/site.js'
@@ -62,20 +52,4 @@ export const restartsAt = (
 export const abstentionAt = (site: Site, createMachine: Abstention['createMachine']): Abstention => {
   const { id, options, wiring, scheduler } = site
   return createAbstention({ id, mayVote: options.mayVote, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
-}
-
-/** The health and the metrics that every store has. */
-export const storeFigures: Part<
-  Pick<Store<unknown>, 'getVersion' | 'activation' | 'formerCode' | 'size' | 'hashAlarm$'>,
-  StoreInternals
-> = {
-  health: (store) => ({ version: store.getVersion(), activation: store.activation(), formerCode: store.formerCode() }),
-  families: (store, internals) => [
-    ...sizeFamilies(store.size()),
-    hashAlarmFamily(Number(present(store.hashAlarm$) !== null)),
-    clockFamily(internals.clock.verdict()),
-    ...pageFamilies(internals.pageCounts),
-    ...dueFamilies(internals),
-    ...scheduleFamilies(internals),
-  ],
 }

@@ -20,7 +20,7 @@ import { restoreReplica } from '../log/snapshots.js'
 import { type AppliedEntries, applyEntriesSliced } from '../../../../src/products/store/log/apply.js'
 import { createStateCompleter } from '../../../../src/values/initialPaths.js'
 import type { ReadIndex } from '../log/machine.js'
-import { awaitReadIndex } from './linearizableReads.js'
+import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
 import { forReaders } from '../../../../src/values/forReaders.js'
 
 /**

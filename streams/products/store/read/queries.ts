@@ -6,7 +6,7 @@ import type { State } from '../../../../src/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
 import type { ReadIndex } from '../log/machine.js'
-import type { LinearizableReads } from './linearizableReads.js'
+import type { LinearizableReads } from '../../../server/calls/linearizableReads.js'
 import type { ClockCheck } from '../lead/clockCheck.js'
 import type { CodeMonitor } from '../codeMonitor.js'
 

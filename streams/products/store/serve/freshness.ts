@@ -19,7 +19,7 @@ import {
 } from 'rxjs'
 import type { Hello } from '../../../../src/products/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../../src/products/store/page/server.js'
-import { awaitReadIndex } from '../read/linearizableReads.js'
+import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
 import type { StoreInternals } from '../internals.js'
 import type { PagesContext } from './context.js'
 import { historyOf } from './signing.js'

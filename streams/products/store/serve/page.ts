@@ -28,7 +28,7 @@ import { closeCodes, PageMessage, type Read } from '../../../../src/products/sto
 import { failed, initialServerState, type ServerEffect, type ServerEvent, stepServer } from '../../../../src/products/store/page/server.js'
 import { transitions } from '../../../base/rx/transitions.js'
 import { parseMessage } from '../page/framing.js'
-import { awaitReadIndex } from '../read/linearizableReads.js'
+import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
 import { answerProposal } from './answers.js'
 import type { PagesContext } from './context.js'
 import { catchUp } from './freshness.js'

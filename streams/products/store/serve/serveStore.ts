@@ -11,7 +11,7 @@ import { closeCodes, outvoted, outvotedText } from '../../../../src/products/sto
 import { failed, type Failed } from '../../../../src/products/store/page/server.js'
 import { internalsOfStore, type StoreInternals } from '../internals.js'
 import type { ReplicaState } from '../../../../src/products/store/log/replica.js'
-import { awaitReadIndex } from '../read/linearizableReads.js'
+import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'

@@ -10,7 +10,8 @@ import type { SimulateStoreOptions } from './options.js'
 import { type SimulatedStore, SimulationError, type StoreRule } from './result.js'
 import { type Outcome, runOnce } from './run.js'
 import { shrink } from './shrink.js'
-import { type Failure, isWarning } from './story.js'
+import { isWarning } from '../../../testing/runtime/story.js'
+import type { StoreFailure } from './story.js'
 
 /** A shorter run says no more about these. */
 const ofWholeRuns: ReadonlyArray<StoreRule> = ['checked nothing', 'real I/O']
@@ -63,8 +64,9 @@ const warnOfIds = (): void => {
   hasWarnedOfIds = true
 }
 
-const difference = (first: Outcome, second: Outcome): Omit<Failure, 'atMs'> => {
-  const [a, b] = [linesOf(first), linesOf(second)]
+const difference = (first: Outcome, second: Outcome): Omit<StoreFailure, 'atMs'> => {
+  const a = linesOf(first)
+  const b = linesOf(second)
   const at = a.findIndex((line, i) => line !== b[i])
   const message = [
     'The same seed gave another run the second time. Make all variables and fakes inside the function that returns the application, and take time and random numbers from the globals.',
@@ -83,7 +85,7 @@ const errorOf = (
   seed: number,
   options: SimulateStoreOptions,
   story: ReadonlyArray<string>,
-  failure: Omit<Failure, 'atMs'>,
+  failure: Omit<StoreFailure, 'atMs'>,
 ): SimulationError => {
   const { rule, message, cause } = failure
   const earlier = story.length > toldLines ? [`  … ${story.length - toldLines} earlier lines are in the \`story\` of this error`] : []

@@ -10,18 +10,19 @@ import { Nemesis } from './faults/nemesis.js'
 import { planOf } from './faults/plan.js'
 import type { PlannedStoreFault, TunedOptions } from './options.js'
 import type { SimulatedStore } from './result.js'
-import { endOf, type Run } from '../../../testing/runtime/process.js'
+import { endOf } from '../../../testing/runtime/process.js'
 import { Time } from '../../../testing/runtime/time.js'
 import { inVirtualTime } from '../../../testing/runtime/virtual.js'
-import { type Failure, messageOf, Story } from './story.js'
+import { messageOf, Story } from '../../../testing/runtime/story.js'
 import { watchJobs } from './throws.js'
 import { pagesCatchUp } from './users/browser.js'
 import { User } from './users/user.js'
 import type { Web } from './users/web.js'
+import type { StoreFailure, StoreRun } from './story.js'
 
 export interface Outcome {
   readonly result: SimulatedStore<State>
-  readonly failure: Failure | null
+  readonly failure: StoreFailure | null
   readonly hash: string
   /** The faults and the visits that have begun. */
   readonly plan: ReadonlyArray<PlannedStoreFault>
@@ -36,13 +37,13 @@ export const runOnce = async (
   seed: number,
   makeApp: () => AnyApp,
   options: TunedOptions,
-  inspect?: Run['inspect'],
+  inspect?: StoreRun['inspect'],
   lineBudget?: number,
 ): Promise<Outcome> => {
   const makeWeb = await loadWeb()
   const time = new Time()
   const story = new Story(time, lineBudget)
-  const run: Run = { seed, time, story, startsAt: options.startsAt, inspect }
+  const run: StoreRun = { seed, time, story, startsAt: options.startsAt, inspect }
   let nemesis: Nemesis | undefined
   await inVirtualTime(run, (operator) => {
     const app = makeApp()

@@ -13,7 +13,8 @@ export const shrink = async (
   failing: Failing,
   { maxShrinkRuns }: TunedOptions,
 ): Promise<Failing> => {
-  let [best, runs] = [failing, 0]
+  let best = failing
+  let runs = 0
   const sizeOf = ({ plan, result }: Outcome): number => 20 * plan.length + result.story.length
   /** True if the run with this change fails too, and is no longer. It is then the best one. */
   const fails = async (change: SimulateStoreOptions): Promise<boolean> => {

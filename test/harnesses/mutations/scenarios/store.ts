@@ -37,8 +37,8 @@ const log = fc.array(
 const elsewhere = historyId('0123456789abcdef')
 
 /**
- * A log of requests, many of them retries, applied by the store and by its slow twin (test/products/kv). Now and then the store
- * is lost. It comes back from its snapshot, and gets the entries after that.
+ * A log of requests, many of them retries, applied by the store and by its slow twin (test/products/kv). Now and
+ * then the store is lost. It comes back from its snapshot, and gets the entries after that.
  */
 export const store: Scenario = {
   name: 'store',

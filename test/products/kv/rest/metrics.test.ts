@@ -5,7 +5,8 @@ import { asyncScheduler, noop } from 'rxjs'
 import { countedBackups } from '../../../../streams/replica/backup/counted.js'
 import { archiveFamilies } from '../../../../streams/products/store/archive/health.js'
 import { createMonitor } from '../../../../streams/products/store/monitor/monitor.js'
-import { probesOf, sizeFamilies } from '../../../../streams/replica/probes.js'
+import { probesOf } from '../../../../streams/replica/probes.js'
+import { sizeFamilies, versionFamilies } from '../../../../streams/products/store/open/metrics.js'
 import { noLines } from '../../../../src/values/rows/lines.js'
 import { keyFamilies } from '../../../../streams/server/metrics/metricFamilies.js'
 import { clockFamily } from '../../../../streams/products/store/lead/wrongClock.js'
@@ -22,8 +23,7 @@ let reported: ReadonlyMap<string, string>
 beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
-  const activation = { _tag: 'Ready', version: 2 }
-  const health = () => ({ isReady: true, conditions: [], voters: [], failureTolerance: 0, version: 1, activation }) as never
+  const health = () => ({ isReady: true, conditions: [], voters: [], failureTolerance: 0 }) as never
   const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
   const backups = countedBackups(() => Readable.from([])).family()
   const families = [
@@ -32,6 +32,7 @@ beforeAll(async () => {
     ...createMonitor({ warn: noop, inform: noop }).families(),
     clockFamily({ _tag: 'Unknown' }),
     ...archiveFamilies({ position: null, lagMs: 0, problem: null }),
+    ...versionFamilies(1, { _tag: 'Ready', version: 2, message: '' }),
     ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
     ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
     ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { storeContents } from '../../../../streams/replica/backup/contents.js'
+import { storeContents } from '../../../../streams/products/store/archive/backupContents.js'
 import { backupStream } from '../../../../streams/replica/backup/format.js'
 import { tryMigration } from '../../../../streams/products/store/open/migrate.js'
 import { memoryNetwork, memoryStorage } from '../../../../streams/index.js'

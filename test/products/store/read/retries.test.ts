@@ -1,8 +1,7 @@
 import { expect, it, jest } from '@jest/globals'
 import { of, type Subscription, VirtualAction, VirtualTimeScheduler } from 'rxjs'
 import type { ReadEnding } from '../../../../streams/sinks/reading.js'
-import { retryMs } from '../../../../streams/products/store/dispatch/executor.js'
-import { linearizableReads } from '../../../../streams/products/store/read/linearizableReads.js'
+import { linearizableReads, retryMs } from '../../../../streams/server/calls/linearizableReads.js'
 
 it('a read without a leader holds only the timer of its next try, also with a scheduler of RxJS', () => {
   const scheduler = new VirtualTimeScheduler(VirtualAction, 20 * retryMs)

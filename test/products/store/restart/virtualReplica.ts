@@ -1,7 +1,7 @@
 import * as t from 'io-ts'
 import { firstValueFrom, EMPTY, NEVER, VirtualTimeScheduler } from 'rxjs'
 import { present } from '../../../../streams/base/rx/present.js'
-import { openStoreOn } from '../../../../streams/replica/open.js'
+import { openStoreOn } from '../../../../streams/products/store/open/openStore.js'
 import { SimulatedDirectory } from '../../../../streams/storage/simulated/simulatedDirectory.js'
 import { type DiskCall, type Fate, SimulatedFiles, simulatedPath } from '../../../../streams/storage/simulated/simulatedFiles.js'
 import { slice, type Table, table } from '../../../../streams/store.js'

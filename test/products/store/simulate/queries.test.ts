@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { query, slice } from '../../../../streams/store.js'
 import { type SimulatedApp, simulateStore, type SimulateStoreOptions } from '../../../../streams/testing.js'
 
-/* The known mistakes of queries show in test/products/store/simulate/chat.ts. These are the mistakes of an application. */
+/* The known mistakes of queries show in chat.ts. These are the mistakes of an application. */
 
 const counter = slice({ name: 'counter', initial: 0, reducers: (reducer) => ({ added: reducer((sum) => sum + 1) }) })
 const slices = { counter }

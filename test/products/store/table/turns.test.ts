@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork, memoryStorage } from '../../../../streams/index.js'
-import { storeContents } from '../../../../streams/replica/backup/contents.js'
+import { storeContents } from '../../../../streams/products/store/archive/backupContents.js'
 import { createStore, mapRows, type Migration, slice, type StoreOptions, type Table, table } from '../../../../streams/store.js'
 import { internalsOfStore } from '../../../../streams/products/store/internals.js'
 import { last, record } from '../../kv/server/cluster.js'

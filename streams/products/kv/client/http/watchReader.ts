@@ -3,7 +3,7 @@ import type { Key } from '../../../../../src/products/service/key.js'
 import { WatchError } from '../../watchError.js'
 import type { WatchMessage } from '../../transport.js'
 import { denialIn } from '../../json/problem.js'
-import { encodePiece, naturalIn } from '../../../../base/http/path.js'
+import { encodePiece, naturalIn } from '../../url.js'
 import { type ServerSentEvent, sseReader } from '../../../../base/http/sse.js'
 import { compactRevisionIn, messageIn, partsIn } from '../../json/events.js'
 

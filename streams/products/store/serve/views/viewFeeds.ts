@@ -6,7 +6,7 @@ import { ComputationCache, tickMs } from '../../../../../src/products/store/quer
 import type { State } from '../../../../../src/values/state.js'
 import { checkedNowOf } from '../../lead/clockCheck.js'
 import type { PageCounts, StoreInternals } from '../../internals.js'
-import { awaitReadIndex } from '../../read/linearizableReads.js'
+import { awaitReadIndex } from '../../../../server/calls/linearizableReads.js'
 import type { ReportError } from '../access.js'
 import type { Feed, Feeds, PageConnection } from '../feed.js'
 import type { TunedServeStore, User } from '../options.js'

@@ -6,8 +6,8 @@ import type { Store } from '../../createStore.js'
 import type { Dispatched, DispatchOptions } from '../../dispatch/dispatch.js'
 import { internalsOfStore } from '../../internals.js'
 import type { AnyApp } from '../application.js'
-import type { Process, Run } from '../../../../testing/runtime/process.js'
-import { commandText, type Story } from '../story.js'
+import type { Process } from '../../../../testing/runtime/process.js'
+import { commandText, type StoreRun, type StoreStory } from '../story.js'
 import { CommandCheck } from './commands.js'
 import { culpritText, differenceText } from './difference.js'
 import { fingerprintOf } from './fingerprint.js'
@@ -37,13 +37,13 @@ export class StoreChecks {
   reducedCount = 0
   /** The positions of the commands that the story has. A recovered replica applies them again. */
   private readonly toldPositions = new Set<string>()
-  private readonly story: Story
+  private readonly story: StoreStory
   private readonly previous: PreviousReducerCheck | null
   private replicas!: ReplicaCheck
 
   constructor(
     private readonly app: AnyApp,
-    run: Run,
+    run: StoreRun,
   ) {
     const { story } = run
     this.story = story
@@ -79,7 +79,7 @@ export class StoreChecks {
     internalsOfStore(store)
       .replica$.pipe(pairwise())
       .subscribe(([before, after]) => replicas.applied(store.id, before, after))
-    reader.follow(store, history, process)
+    reader.follow(store, history, process, this.story)
     checkReads(store, history, process)
     const dispatch = store.dispatch.bind(store)
     store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {

@@ -1,7 +1,7 @@
 import { isBuiltInProblem } from '../../../../../src/products/store/format/problems.js'
 import type { StoreCommand } from '../../../../../src/products/store/format/command.js'
 import type { DispatchEnding, DispatchOptions } from '../../dispatch/dispatch.js'
-import { commandText, type Story } from '../story.js'
+import { commandText, type StoreStory } from '../story.js'
 import { type Code, type CommandKeys, keyOfDispatch, keysOfChange, keysOfDispatch } from './commandKeys.js'
 import { canonical, type Change, type History } from './history.js'
 import type { Acknowledged, KeyCheck } from './keys.js'
@@ -33,7 +33,7 @@ export class CommandCheck {
   constructor(
     private readonly histories: ReadonlyArray<History>,
     private readonly code: Code,
-    private readonly story: Story,
+    private readonly story: StoreStory,
     private readonly idempotencyKeys: KeyCheck,
   ) {}
 

@@ -3,7 +3,8 @@ import { isRecord, partAt, type State, tablesIn } from '../../../../../src/value
 import { isTable } from '../../../../../src/values/tableInternals.js'
 import { applyPatches } from '../../../../../src/values/applyPatches.js'
 import { stateToJson } from '../../../../../src/values/json.js'
-import { cut, stateText } from '../story.js'
+import { cut } from '../../../../testing/runtime/story.js'
+import { stateText } from '../story.js'
 
 /* The parts of a state that a failure shows. */
 
@@ -29,9 +30,11 @@ const fullText = (value: unknown): string => (value === undefined ? 'nothing' : 
 const valueText = (value: unknown): string => cut(fullText(value), maxValueLength)
 
 function* differences(before: unknown, after: unknown, path: Path, isRow: boolean): Generator<string, void> {
-  const [beforeText, afterText] = [fullText(before), fullText(after)]
+  const beforeText = fullText(before)
+  const afterText = fullText(after)
   if (beforeText === afterText) return
-  const [had, has] = [partsOf(before), partsOf(after)]
+  const had = partsOf(before)
+  const has = partsOf(after)
   const isShortRow = isRow && Math.max(beforeText.length, afterText.length) <= maxValueLength
   if (had === null || has === null || isShortRow) yield `  ${pathText(path)}: ${valueText(before)} → ${valueText(after)}`
   else

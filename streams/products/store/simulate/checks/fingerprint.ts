@@ -16,7 +16,8 @@ export const isEqual = (a: State, b: State): boolean => a === b || fingerprintOf
 export const loggedPartOf = (shown: State, logged: State): State => {
   if (shown === logged) return shown
   const partOf = (name: string): unknown => {
-    const [slice, loggedSlice] = [shown[name], logged[name]]
+    const slice = shown[name]
+    const loggedSlice = logged[name]
     if (slice === loggedSlice || !isRecord(slice) || !isRecord(loggedSlice)) return slice
     const part = Object.create(Object.getPrototypeOf(slice) as object | null) as object
     return Object.assign(part, Object.fromEntries(Object.keys(loggedSlice).map((field) => [field, slice[field]])))

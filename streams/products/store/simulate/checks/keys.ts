@@ -5,8 +5,8 @@ import type { StoreCommand } from '../../../../../src/products/store/format/comm
 import { isBuiltInProblem } from '../../../../../src/products/store/format/problems.js'
 import type { DispatchEnding, DispatchOptions } from '../../dispatch/dispatch.js'
 import type { AnyApp } from '../application.js'
-import type { Run } from '../../../../testing/runtime/process.js'
-import { commandText, cut } from '../story.js'
+import { cut } from '../../../../testing/runtime/story.js'
+import { commandText, type StoreRun } from '../story.js'
 import { canonical, type Change, type History } from './history.js'
 
 /** The end of a command that names its entry. */
@@ -32,7 +32,7 @@ export class KeyCheck {
   constructor(
     private readonly histories: ReadonlyArray<History>,
     { idempotencyKeys, previous }: AnyApp,
-    private readonly run: Run,
+    private readonly run: StoreRun,
   ) {
     const releases = [idempotencyKeys, ...(previous === undefined ? [] : [previous.idempotencyKeys])]
     this.keepMs = Math.min(...releases.map((given) => given?.keepMs ?? defaultKeyLimits.keepMs))

@@ -1,7 +1,7 @@
 import { partAt, tablesIn } from '../../../../../src/values/state.js'
 import { internals, isTable } from '../../../../../src/values/tableInternals.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
-import { commandText, type Story } from '../story.js'
+import { commandText, type StoreStory } from '../story.js'
 import type { Sight } from './results.js'
 
 /**
@@ -18,7 +18,7 @@ export class OwnWrites {
 
   constructor(
     private readonly name: string,
-    private readonly story: Story,
+    private readonly story: StoreStory,
     private readonly unapplied: () => ReadonlyArray<PendingCommand>,
   ) {}
 

@@ -9,8 +9,8 @@ import { parsePath, pathsOf } from '../../../../../src/values/initialPaths.js'
 import { newestRules, type ReduceResult, RootReducer, sliceOf } from '../../../../../src/products/store/reduce/rootReducer.js'
 import { isRecord, partAt, type State } from '../../../../../src/values/state.js'
 import type { AnyApp } from '../application.js'
-import { Process, type Run } from '../../../../testing/runtime/process.js'
-import { commandText } from '../story.js'
+import { Process } from '../../../../testing/runtime/process.js'
+import { commandText, type StoreRun } from '../story.js'
 import { differenceText } from './difference.js'
 import { canonical, type Change } from './history.js'
 
@@ -27,7 +27,7 @@ export class PreviousReducerCheck {
   constructor(
     private readonly app: AnyApp,
     private readonly own: RootReducer,
-    private readonly run: Run,
+    private readonly run: StoreRun,
   ) {
     this.former = new RootReducer(app.previous!.slices)
   }

@@ -5,10 +5,10 @@ import { internalsOfStore } from '../../internals.js'
 import type { TimedChange } from '../../read/changes.js'
 import { whole } from '../../../../testing/simulate/random.js'
 import { type Process, randomFor } from '../../../../testing/runtime/process.js'
-import type { Story } from '../story.js'
 import { differenceText } from './difference.js'
 import { isEqual, loggedPartOf } from './fingerprint.js'
 import type { History } from './history.js'
+import type { StoreStory } from '../story.js'
 
 const pauseMs = { min: 1, max: 1_000 }
 
@@ -23,9 +23,8 @@ export class Reader {
   /** The changes that it has got, and that the history lacks so far. */
   private readonly unchecked: TimedChange<State>[] = []
 
-  follow(store: Store<State>, history: History, process: Process): void {
-    const { story, seed } = process.run
-    const random = randomFor(seed, `reader of ${process.name} ${this.count}`)
+  follow(store: Store<State>, history: History, process: Process, story: StoreStory): void {
+    const random = randomFor(process.run.seed, `reader of ${process.name} ${this.count}`)
     // Each new subscription replays the log, so they get longer with it.
     const some$ = defer(() => store.changes({ after: this.position }).pipe(take(whole(random, { min: 1, max: 50 + this.count }))))
     const change$ = some$.pipe(
@@ -43,7 +42,7 @@ export class Reader {
     this.unchecked.push(change)
   }
 
-  private check(id: string, history: History, story: Story): void {
+  private check(id: string, history: History, story: StoreStory): void {
     while ((this.unchecked[0]?.index ?? Infinity) <= history.appliedIndex) {
       const { _tag, index, position, state } = this.unchecked.shift()!
       const expected = history.changes[this.count]?.position

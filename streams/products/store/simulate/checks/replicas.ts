@@ -6,7 +6,8 @@ import type { BatchAnswer, ReplicaChange, ReplicaState } from '../../../../../sr
 import type { State } from '../../../../../src/values/state.js'
 import { applyPatches } from '../../../../../src/values/applyPatches.js'
 import { positionText } from '../../../../server/changes/position.js'
-import { commandText, cut, type Story } from '../story.js'
+import { cut } from '../../../../testing/runtime/story.js'
+import { commandText, type StoreStory } from '../story.js'
 import { differenceText } from './difference.js'
 import { isEqual } from './fingerprint.js'
 import { canonical, type Change, type History } from './history.js'
@@ -43,7 +44,7 @@ export class ReplicaCheck {
     private readonly history: History,
     /** The history from which this one has its first entries. */
     private readonly former: History | undefined,
-    private readonly story: Story,
+    private readonly story: StoreStory,
     private readonly onRecorded: (change: Change) => void,
   ) {}
 

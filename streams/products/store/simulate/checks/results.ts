@@ -3,12 +3,12 @@ import { partAt, type State } from '../../../../../src/values/state.js'
 import { isTable } from '../../../../../src/values/tableInternals.js'
 import { fromJson } from '../../../../../src/values/json.js'
 import type { PageState } from '../../page/pageState.js'
-import type { Story } from '../story.js'
 import type { UserCode } from '../users/code.js'
 import { type Answer, answerAt, type Asking, comparable } from './answers.js'
 import type { StoreChecks } from './checks.js'
 import { differenceText } from './difference.js'
 import { canonical, type Change } from './history.js'
+import type { StoreStory } from '../story.js'
 
 /** All that a page shows of its queries at one moment. */
 export interface Sight {
@@ -43,7 +43,7 @@ export class Results {
     private readonly name: string,
     private readonly code: UserCode,
     private readonly checks: StoreChecks,
-    private readonly story: Story,
+    private readonly story: StoreStory,
     private readonly wallNow: () => number,
   ) {}
 

@@ -1,4 +1,4 @@
-import { messageOf } from '../story.js'
+import { messageOf } from '../../../../testing/runtime/story.js'
 
 export interface Breach {
   readonly why: string

@@ -1,12 +1,12 @@
 import type { User } from '../../serve/user.js'
 import type { State } from '../../../../../src/values/state.js'
 import type { AnyApp } from '../application.js'
-import type { Story } from '../story.js'
 import type { UserCode } from '../users/code.js'
 import { culpritText, differenceText } from './difference.js'
 import { canonical, type History, type Change } from './history.js'
 import { type Breach, breach } from './rule.js'
 import type { StoreChecks } from './checks.js'
+import type { StoreStory } from '../story.js'
 
 /** Compares the states of a user's page with the view of that user, computed anew from each state of the log. */
 export class Views {
@@ -20,7 +20,7 @@ export class Views {
     private readonly code: UserCode,
     private readonly app: AnyApp,
     private readonly checks: StoreChecks,
-    private readonly story: Story,
+    private readonly story: StoreStory,
   ) {}
 
   /**

@@ -10,10 +10,11 @@ import { nameOf } from '../../../../testing/simulate/names.js'
 import { oneOf, whole } from '../../../../testing/simulate/random.js'
 import type { AnyApp } from '../application.js'
 import { StoreChecks } from '../checks/checks.js'
-import { type Process, randomFor, type Run } from '../../../../testing/runtime/process.js'
+import { type Process, randomFor } from '../../../../testing/runtime/process.js'
 import { userCodes } from '../users/code.js'
 import { Bucket } from './bucket.js'
 import { AppMachine, type Proposal, type Running } from './machine.js'
+import type { StoreRun } from '../story.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
 export const patienceMs = 120_000
@@ -46,7 +47,7 @@ export class Cluster implements Target<AppMachine> {
 
   constructor(
     readonly app: AnyApp,
-    readonly run: Run,
+    readonly run: StoreRun,
     readonly operator: Process,
   ) {
     const random = randomFor(run.seed, 'network')
@@ -67,7 +68,8 @@ export class Cluster implements Target<AppMachine> {
   /** Takes a further machine into use: one that was used before, or a new one. */
   add(): AppMachine {
     const { machines, app } = this
-    const [id, release] = [nameOf(machines.length + 1), machines[0]?.release ?? app.previous ?? app]
+    const id = nameOf(machines.length + 1)
+    const release = machines[0]?.release ?? app.previous ?? app
     const machine = machines.find(({ isInUse }) => !isInUse) ?? new AppMachine(id, id, release, this)
     if (!machines.includes(machine)) machines.push(machine)
     return Object.assign(machine, { isInUse: true, release })

@@ -2,7 +2,7 @@ import { Subscription } from 'rxjs'
 import type { MemoryNetwork } from '../../../../network/memory/memoryNetwork.js'
 import type { Gate } from '../../../../testing/simulate/gate.js'
 import { whole } from '../../../../testing/simulate/random.js'
-import { randomFor, type Run } from '../../../../testing/runtime/process.js'
+import { randomFor, type VirtualRun } from '../../../../testing/runtime/process.js'
 
 /**
  * The event loop of a simulated host. While it is blocked, its timers, its finished writes and its messages wait.
@@ -17,7 +17,7 @@ export class EventLoop {
   /** @param gatesOf gives the gates of the process that runs at present. */
   constructor(
     private readonly host: string,
-    private readonly around: { readonly run: Run; readonly network: MemoryNetwork },
+    private readonly around: { readonly run: VirtualRun; readonly network: MemoryNetwork },
     private readonly gatesOf: () => ReadonlyArray<Gate>,
   ) {
     this.random = randomFor(around.run.seed, `turns of ${host}`)

@@ -18,12 +18,13 @@ import { SimulatedDisk } from '../../../../testing/simulate/simulatedDisk.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import { falseReadiness } from '../checks/readiness.js'
 import type { StoreChecks } from '../checks/checks.js'
-import { Process, ProcessGate, randomFor, type Run } from '../../../../testing/runtime/process.js'
+import { Process, ProcessGate, randomFor } from '../../../../testing/runtime/process.js'
 import type { Bucket } from './bucket.js'
 import { EventLoop } from './eventLoop.js'
 import { SimulatedPort } from './port.js'
 import { openSimulated, type SimulatedReplica } from './replica.js'
 import { emptyVolume } from './volume.js'
+import type { StoreRun } from '../story.js'
 
 /** A replica that is open. */
 export interface Running {
@@ -46,7 +47,7 @@ interface Started {
 }
 
 interface Surroundings {
-  readonly run: Run
+  readonly run: StoreRun
   readonly operator: Process
   readonly network: MemoryNetwork
   readonly observer: { unreachable: number }

@@ -1,7 +1,7 @@
 import { delayWhen, first, EMPTY, NEVER, type Observable, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../../src/raft/ids.js'
 import type { ArchiveSink } from '../../archive/sink.js'
-import { openStoreOn } from '../../../../replica/open.js'
+import { openStoreOn } from '../../open/openStore.js'
 import type { ReplicaOptions } from '../../../../replica/options.js'
 import type { Replica } from '../../../../replica/replica.js'
 import type { Platform } from '../../../../replica/runtime.js'

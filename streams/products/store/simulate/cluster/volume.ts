@@ -6,7 +6,7 @@ import type { FileSystem } from '../../../../storage/disk/fileSystem.js'
 import { inMemory } from '../../../../storage/disk/largeBytes.js'
 import { SimulatedDirectory } from '../../../../storage/simulated/simulatedDirectory.js'
 import { SimulatedFiles, simulatedPath } from '../../../../storage/simulated/simulatedFiles.js'
-import { recoverCluster } from '../../../kv/shards/recovery/recoverCluster.js'
+import { recoverCluster } from '../../../recovery/recoverCluster.js'
 import { atOnce } from '../../../../testing/simulate/decay.js'
 import { Reader } from '../checks/reader.js'
 

@@ -39,7 +39,8 @@ const beforeProposing = (isAim: (entry: ChangesEntry) => boolean, when: string):
   act: async ({ cluster }, random, forMs) => {
     const release = cluster.claim('proposals')
     if (release === null) return false
-    const [strike, ms] = [oneOf(random, [kill, isolate, pause, handOver, handOver]), whole(random, strikeMs)]
+    const strike = oneOf(random, [kill, isolate, pause, handOver, handOver])
+    const ms = whole(random, strikeMs)
     let hasStruck = false
     const watching = cluster.proposing$.subscribe(({ machine, command }) => {
       const entry = decodeEntry(command)

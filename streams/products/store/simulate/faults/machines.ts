@@ -19,7 +19,8 @@ const ofSimulate = <Name extends string>(faults: Readonly<Record<Name, Fault<Tar
 const wrongClock: Fault<Scene>['begin'] = ({ cluster, options }, random) => {
   const machine = oneRunning(cluster, random)
   if (machine?.clockErrorMs !== 0) return null
-  const [ms, isAhead] = [whole(random, { min: 1, max: options.maxClockErrorMs }), random() < 0.5]
+  const ms = whole(random, { min: 1, max: options.maxClockErrorMs })
+  const isAhead = random() < 0.5
   machine.clockErrorMs = isAhead ? ms : -ms
   return {
     what: `the clock of ${machine.id} is ${ms} ms ${isAhead ? 'ahead' : 'behind'}`,

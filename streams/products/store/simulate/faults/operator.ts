@@ -70,7 +70,8 @@ const scale: Act = async ({ cluster }) => {
 /** A removal that was acknowledged must stay. Later the machine returns with an empty volume. */
 const removeServer: Act = async ({ cluster }, random, forMs) => {
   await cluster.allReady()
-  const [leader, machine] = [cluster.leader(), oneRunning(cluster, random)!]
+  const leader = cluster.leader()
+  const machine = oneRunning(cluster, random)!
   if (leader === null) return false
   tell(cluster, `removes ${machine.id}`)
   machine.isInUse = false

@@ -32,7 +32,8 @@ const flakyPage: Act = async (browser, { run, operator }, random, forMs) => {
   while (run.time.now < endsAt && (await operator.until(isBusy, endsAt - run.time.now, 10))) {
     await operator.sleep(whole(random, { min: 1, max: oneOf(random, [20, 20, 100]) }))
     run.story.tell('fault', `the connection of ${name} is reset`)
-    const [{ pending }, release] = [browser, link.resetAtPage()]
+    const { pending } = browser
+    const release = link.resetAtPage()
     resets++
     await operator.until(() => browser.pending < pending, whole(random, { min: 0, max: 3_000 }), 10)
     release()

@@ -18,7 +18,8 @@ const tags = [0, 1, 2]
 
 /** Adds, changes or deletes a row, as `seed` decides. Returns the keys that the indexes then find. */
 export const play = (cards: SliceDraft<Cards>, seed: number, user: string | null): ReadonlyArray<string> => {
-  const [key, tag] = [keys[seed % keys.length]!, tags[seed % tags.length]!]
+  const key = keys[seed % keys.length]!
+  const tag = tags[seed % tags.length]!
   const card = cards.get(key)
   if (card === undefined) cards.set(key, { owner: user, points: 0, tags: [tag] })
   else if (card.tags.length > 2) cards.delete(key)

@@ -1,13 +1,13 @@
-import { buildIndexes, type Contents, type Index, jsonOfLine } from '../../../src/values/rows/contents.js'
-import { headOfValueOrNull } from '../../../src/values/rows/entries.js'
-import { above } from '../../../src/values/rows/lines.js'
-import { requiredBy } from '../../../src/values/rows/nulls.js'
-import { headOfKey, headOfLine, keyOfHead } from '../../../src/values/rows/order.js'
-import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { nextOf, rowLinesIn, type Span, type SpanBounds, spanOf } from '../../../src/products/store/table/span.js'
-import { joinIntoChunks, withoutBareMarks } from '../../../src/values/json.js'
-import type { Caller } from './answers.js'
-import type { Range, Shown } from './protocol.js'
+import { buildIndexes, type Contents, type Index, jsonOfLine } from '../../../../src/values/rows/contents.js'
+import { headOfValueOrNull } from '../../../../src/values/rows/entries.js'
+import { above } from '../../../../src/values/rows/lines.js'
+import { requiredBy } from '../../../../src/values/rows/nulls.js'
+import { headOfKey, headOfLine, keyOfHead } from '../../../../src/values/rows/order.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { nextOf, rowLinesIn, type Span, type SpanBounds, spanOf } from '../../../../src/products/store/table/span.js'
+import { joinIntoChunks, withoutBareMarks } from '../../../../src/values/json.js'
+import type { Caller } from '../../../replica/admin/answers.js'
+import type { Range, Shown } from '../../../replica/admin/protocol.js'
 
 const defaultLimit = 100
 
@@ -16,7 +16,8 @@ export const showRows = async (contents: Contents, range: Range, write: Caller['
   const wanted = range.by === undefined ? null : indexBy(contents, range.by)
   const query = queryOf(range, wanted)
   const index = wanted === null ? null : await built(contents, wanted, () => write(''))
-  const [page, all] = [spanOf(contents, index, query), spanOf(contents, index, { ...query, limit: Infinity })]
+  const page = spanOf(contents, index, query)
+  const all = spanOf(contents, index, { ...query, limit: Infinity })
   for (const piece of joinIntoChunks(linesIn(page))) await write(piece)
   const next = query.limit === 0 ? null : nextOf(page)
   return { count: all.size, next: next === null ? null : tokenOf(index, next) }

@@ -1,5 +1,5 @@
-import { missingSlicesOf, type StoreInternals } from '../../products/store/internals.js'
-import { elsewhere, type Ending, refused } from './protocol.js'
+import { missingSlicesOf, type StoreInternals } from '../internals.js'
+import { elsewhere, type Ending, refused } from '../../../replica/admin/protocol.js'
 
 /** The most types of commands that a refusal lists. */
 const maxNamed = 50

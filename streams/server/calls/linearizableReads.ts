@@ -1,10 +1,12 @@
 import { defer, filter, firstValueFrom, map, merge, mergeMap, Observable, type SchedulerLike, take, throwError, timer } from 'rxjs'
-import { aborted, signalIn, type WaitOptions, whenAborted } from '../../../base/abort.js'
-import { fn } from '../../../../src/options/checks.js'
-import { repeatAfter } from '../../../base/rx/repeating.js'
-import { ReadError, type ReadEnding } from '../../../sinks/reading.js'
-import { stopped } from '../../../sinks/stopped.js'
-import { retryMs } from '../dispatch/executor.js'
+import { aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
+import { fn } from '../../../src/options/checks.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
+import { ReadError, type ReadEnding } from '../../sinks/reading.js'
+import { stopped } from '../../sinks/stopped.js'
+
+/** The pause between two attempts, while there is no leader. */
+export const retryMs = 50
 
 /** Reads that see every command that any server had acknowledged when they began (thesis §6.4). */
 export interface LinearizableReads<S> {

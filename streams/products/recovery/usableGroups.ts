@@ -1,12 +1,12 @@
 import { concatMap, defer, filter, from, last, map, mergeMap, type Observable, of, toArray } from 'rxjs'
-import { rootGroup } from '../../../../../src/products/kv/part.js'
-import { type Configuration, isVoter } from '../../../../../src/raft/state/configuration.js'
-import { groupIn, mapGroup } from '../../../../../src/products/kv/shards/map.js'
-import { type StoredMap, storedMap } from '../storedMap.js'
-import type { HostStorage } from '../../../../storage/hostStorage.js'
-import type { DiskStorage } from '../../../../storage/disk/diskStorage.js'
-import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from '../../../../storage/disk/holdings.js'
-import { lastly } from '../../../../storage/disk/lastly.js'
+import { rootGroup } from '../../../src/products/kv/part.js'
+import { type Configuration, isVoter } from '../../../src/raft/state/configuration.js'
+import { groupIn, mapGroup } from '../../../src/products/kv/shards/map.js'
+import { type StoredMap, storedMap } from '../kv/shards/storedMap.js'
+import type { HostStorage } from '../../storage/hostStorage.js'
+import type { DiskStorage } from '../../storage/disk/diskStorage.js'
+import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from '../../storage/disk/holdings.js'
+import { lastly } from '../../storage/disk/lastly.js'
 
 /** The groups of a data directory from which a new cluster can begin. */
 export interface Usable {

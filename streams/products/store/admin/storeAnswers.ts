@@ -10,13 +10,14 @@ import type { AnyReducer } from '../../../../src/products/store/reduce/reducer.j
 import { fromJson, toJson } from '../../../../src/values/json.js'
 import { ActivationError } from '../versions/activation.js'
 import type { Answers, Caller } from '../../../replica/admin/answers.js'
-import { unknownType } from '../../../replica/admin/commandTypes.js'
+import { unknownType } from './commandTypes.js'
 import { follow } from '../../../replica/admin/follow.js'
 import { keepLastErrors } from '../../../replica/admin/lastErrors.js'
-import { storeLines, thrownInStore } from '../../../replica/admin/lines.js'
+import { storeLines, thrownInStore } from './storeLines.js'
 import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from '../../../replica/admin/protocol.js'
-import { type Administered, behind, raftAnswers } from '../../../replica/admin/raftAnswers.js'
+import { type Administered, behind, raftAnswers, type StatusOfKind } from '../../../replica/admin/raftAnswers.js'
 import { showState } from '../../../replica/admin/showState.js'
+import { storeNotation } from './storeNotation.js'
 
 type AnyStore = Pick<Store<unknown>, 'id' | 'activate' | 'getVersion' | 'size' | 'hashAlarm$'>
 
@@ -27,9 +28,14 @@ export const storeAnswers = (replica: Administered, store: AnyStore, internals: 
     isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? outvoted()
   const lastErrors = keepLastErrors(thrownInStore(replica$), internals.stopped$, replica.scheduler)
+  const status = (): StatusOfKind => {
+    const { version = null, activation = null, formerCode = null } = replica.health()
+    return { version, activation, formerCode, store: { ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null } }
+  }
   return {
-    ...raftAnswers(replica, () => ({ ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null })),
-    State: async (request, { write }) => (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write),
+    ...raftAnswers(replica, status),
+    State: async (request, { write }) =>
+      (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write, storeNotation),
     Follow: async (request, caller) =>
       unknownType(internals, request.prefix, (type) => type.startsWith(request.prefix)) ??
       (await unfit()) ??
@@ -106,7 +112,8 @@ const tooLarge = (payload: string, maxBytes: number): Ending => {
 
 /** The characters of JSON without the white space between its values. An escape counts as one. */
 const leastLengthOfJson = (json: string): number => {
-  let [length, isInText] = [0, false]
+  let length = 0
+  let isInText = false
   for (let i = 0; i < json.length; i++) {
     const character = json[i]!
     if (character === '"') isInText = !isInText
