@@ -54,7 +54,7 @@ room('streams/products/store', 'streams/products/service', 'streams/testing', 's
 room('streams/products/kv', 'streams/products/store', 'src/products/kv')
 room('streams/products/recovery', 'streams/products/kv')
 room('streams/products/store/simulate', 'streams/products/recovery')
-room('streams/products/lab', 'streams/products/service', 'src/products/kv')
+room('streams/products/lab', 'streams/products/service')
 room('streams/products', 'streams/products/store')
 
 describe('imports go one way', () => {

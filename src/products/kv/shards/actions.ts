@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import type { Key } from '../../service/key.js'
 import { rootGroup } from '../part.js'
 import { answers, groupIn, type Machine, type NewMachine, type ShardGroup, type ShardMap, votersOf, withGroup } from './map.js'
-import { preferring, spread, spreadLeaders } from './spread.js'
+import { preferring, spread, spreadLeaders } from '../../service/spread.js'
 
 /*
  * The actions of operators. Each gives the next map, or says why there is none. Only `join`, `leave`, `drain` and a new

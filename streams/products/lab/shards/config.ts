@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { encodeUtf8 } from '../../../../src/platform.js'
-import { spread } from '../../../../src/products/kv/shards/spread.js'
+import { spread } from '../../../../src/products/service/spread.js'
 
 /** `NShards` of the lab. */
 export const shardCount = 10

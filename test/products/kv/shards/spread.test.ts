@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { type Placement, spread, spreadLeaders } from '../../../../src/products/kv/shards/spread.js'
+import { type Placement, spread, spreadLeaders } from '../../../../src/products/service/spread.js'
 
 const machines: fc.Arbitrary<ReadonlyArray<string>> = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g'), { minLength: 1 })
 const fromNothing = (groups: number, on: ReadonlyArray<string>, copies: number): Placement => spread(Array(groups).fill([]), on, copies)

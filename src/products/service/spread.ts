@@ -1,4 +1,4 @@
-import { byString } from '../../service/order.js'
+import { byString } from './order.js'
 
 /** The machines of each group, in the order of the groups. */
 export type Placement = ReadonlyArray<ReadonlyArray<string>>
