@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
-import { type Outcome, usage } from './outcome.js'
+import { type CliOutcome, usage } from './outcome.js'
 
 /** Linux shows the bytes that a process was given. Elsewhere it is false. */
 const isUtf8In = (file: string): boolean => {
@@ -23,7 +23,7 @@ const misread = (texts: Texts, file: string): string | undefined => {
  * Refuses arguments and settings that are not UTF-8, because two keys would become one. Null if all are as they were
  * given.
  */
-export const notUtf8 = (argv: ReadonlyArray<string>, env: NodeJS.ProcessEnv): Outcome | null => {
+export const notUtf8 = (argv: ReadonlyArray<string>, env: NodeJS.ProcessEnv): CliOutcome | null => {
   const args: Texts = argv.map((text, i) => [`argument ${i + 1}`, text])
   const settings: Texts = Object.entries(env).flatMap(([name, text = '']) => (name.startsWith('RXRAFT_') ? [[name, text]] : []))
   const source = misread(args, '/proc/self/cmdline') ?? misread(settings, '/proc/self/environ')

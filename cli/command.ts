@@ -1,7 +1,7 @@
 import type { SettingName } from './config/names.js'
 import type { Settings } from './config/settings.js'
 import type { Io } from './io.js'
-import type { Outcome } from './outcome.js'
+import type { CliOutcome } from './outcome.js'
 import type { Output } from './readers.js'
 
 /** The input of a command. */
@@ -16,7 +16,7 @@ export interface CommandCall {
   readonly io: Io
 }
 
-export type Command = (call: CommandCall) => Promise<Outcome>
+export type Command = (call: CommandCall) => Promise<CliOutcome>
 
 /** The description of a command for `--help`. */
 export interface CommandSpec {

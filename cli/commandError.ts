@@ -1,6 +1,6 @@
 import { type Observable, throwError } from 'rxjs'
 import { WatchError } from '../streams/kv.js'
-import { type Details, type Failure, refused } from './outcome.js'
+import { type Details, type CliFailure, refused } from './outcome.js'
 
 /** The errors with which a command can end. Errors of storage, network and HTTP have this form. */
 export interface CommandError {
@@ -38,7 +38,7 @@ export const expected = (error: unknown): CommandError => {
 /** What is wrong, without what to do. */
 export const firstSentence = ({ message }: CommandError): string => `${message.split('. ')[0] ?? ''}.`
 
-export const refusedBy = (error: unknown): Failure<'Refused'> => {
+export const refusedBy = (error: unknown): CliFailure<'Refused'> => {
   const { _tag, message, details } = expected(error)
   return refused(_tag, message, details)
 }
@@ -47,7 +47,7 @@ export const refusedBy = (error: unknown): Failure<'Refused'> => {
  * For a command that examines a directory. It starts no server, so it advises no other directory. How to make a missing
  * server depends on what runs there, so it does not say.
  */
-export const refusedAtDirectory = (error: unknown): Failure<'Refused'> => {
+export const refusedAtDirectory = (error: unknown): CliFailure<'Refused'> => {
   const found = expected(error)
   if (found._tag === 'Locked') return refused(found._tag, `${firstSentence(found)} Stop that server first. Nothing was done.`)
   if (found._tag !== 'NotBootstrapped') return refusedBy(found)

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { notUtf8 } from './arguments.js'
-import { exitCodeOf, jsonOf, type Outcome } from './outcome.js'
+import { exitCodeOf, jsonOf, type CliOutcome } from './outcome.js'
 import { run } from './program.js'
 import { Readers } from './readers.js'
 import { version } from './version.js'
@@ -13,7 +13,7 @@ const json = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined)
 
 const readers = new Readers({ stdout, stderr })
 
-const report = (outcome: Outcome): void => {
+const report = (outcome: CliOutcome): void => {
   process.exitCode = exitCodeOf(outcome)
   if (outcome._tag !== 'Done') stderr.write(`${printableLines(outcome.message).replace(/^/gm, 'rxraft: ')}\n`)
   else if (!json) stdout.write(typeof outcome.text === 'string' ? printableLines(outcome.text) : outcome.text)

@@ -7,17 +7,17 @@ export type Details = Readonly<Record<string, Json>>
  * The result of a command. Expected failures are values: `reason` is a word for programs, `message` is a sentence that
  * says what to do, and `details` has more facts for `--json`.
  */
-export type Outcome =
+export type CliOutcome =
   /** `text` is printed without `--json`. `exitCode` is that of a command which it ran, otherwise 0. */
   | { readonly _tag: 'Done'; readonly details: Details; readonly text: string | Uint8Array; readonly exitCode?: number }
   /** Nothing was done, or not everything. `details` say what was done. */
-  | Failure<'Refused'>
+  | CliFailure<'Refused'>
   /** The command line has a mistake. Nothing was attempted. */
-  | Failure<'Usage'>
+  | CliFailure<'Usage'>
   /** Unknown: it may have been done, or may still be done. */
-  | Failure<'Unknown'>
+  | CliFailure<'Unknown'>
 
-export interface Failure<Tag extends 'Refused' | 'Usage' | 'Unknown'> {
+export interface CliFailure<Tag extends 'Refused' | 'Usage' | 'Unknown'> {
   readonly _tag: Tag
   readonly reason: string
   readonly message: string
@@ -29,7 +29,7 @@ export const unknownCode = 3
 /** The exit code if no server can answer now. */
 export const unansweredCode = 5
 
-const exitCodes: Readonly<Record<Exclude<Outcome['_tag'], 'Done'>, number>> = { Refused: 1, Usage: 2, Unknown: unknownCode }
+const exitCodes: Readonly<Record<Exclude<CliOutcome['_tag'], 'Done'>, number>> = { Refused: 1, Usage: 2, Unknown: unknownCode }
 
 /** The refusals that scripts must distinguish from others: there is no such key, and no server can answer now. */
 const codesOfRefusals: Readonly<Partial<Record<string, number>>> = {
@@ -43,15 +43,15 @@ const codesOfRefusals: Readonly<Partial<Record<string, number>>> = {
 }
 
 /** The exit code of the process, for scripts. */
-export const exitCodeOf = (outcome: Outcome): number => {
+export const exitCodeOf = (outcome: CliOutcome): number => {
   if (outcome._tag === 'Done') return outcome.exitCode ?? 0
   return (outcome._tag === 'Refused' ? codesOfRefusals[outcome.reason] : undefined) ?? exitCodes[outcome._tag]
 }
 
-export const done = (details: Details = {}, text: string | Uint8Array = ''): Outcome => ({ _tag: 'Done', details, text })
+export const done = (details: Details = {}, text: string | Uint8Array = ''): CliOutcome => ({ _tag: 'Done', details, text })
 
 /** Done: a command of the user ran, and its exit code is passed on. */
-export const exited = (exitCode: number, details: Details): Outcome => ({
+export const exited = (exitCode: number, details: Details): CliOutcome => ({
   _tag: 'Done',
   details: { ...details, exitCode },
   text: '',
@@ -60,7 +60,7 @@ export const exited = (exitCode: number, details: Details): Outcome => ({
 
 const failure =
   <Tag extends 'Refused' | 'Usage' | 'Unknown'>(_tag: Tag) =>
-  (reason: string, message: string, details: Details = {}): Failure<Tag> => ({ _tag, reason, message, details })
+  (reason: string, message: string, details: Details = {}): CliFailure<Tag> => ({ _tag, reason, message, details })
 
 export const refused = failure('Refused')
 export const usage = failure('Usage')
@@ -70,7 +70,7 @@ export const unknown = failure('Unknown')
 export const interrupted = refused('Interrupted', 'It was interrupted before it was done.')
 
 /** The one line of `--json`. */
-export const jsonOf = (outcome: Outcome): Json =>
+export const jsonOf = (outcome: CliOutcome): Json =>
   outcome._tag === 'Done'
     ? { ok: true, ...outcome.details }
     : { ok: false, outcome: outcome._tag, reason: outcome.reason, message: outcome.message, ...outcome.details }

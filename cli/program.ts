@@ -3,7 +3,7 @@ import type { Command, CommandCall, CommandSpec } from './command.js'
 import { type Described, described, flagOf, type SettingName, settingNames } from './config/names.js'
 import { nameHere } from './etcdctl.js'
 import type { Io } from './io.js'
-import { exitCodeOf, type Outcome, unansweredCode, unknownCode, usage } from './outcome.js'
+import { exitCodeOf, type CliOutcome, unansweredCode, unknownCode, usage } from './outcome.js'
 import { specs } from './specs/all.js'
 
 /** A server words its refusals for any client. This one has flags for what they ask. */
@@ -25,8 +25,8 @@ export const run = async (
   version: string,
   begins: (spec: CommandSpec) => void,
   io?: Io,
-): Promise<Outcome | null> => {
-  let outcome: Outcome | null = null
+): Promise<CliOutcome | null> => {
+  let outcome: CliOutcome | null = null
   const program = new Commander('rxraft')
     .description('A replicated key/value store on Raft: servers, and a client for them and for the replicas of `openStore`.')
     .version(version, '-v, --version')
@@ -54,13 +54,13 @@ export const run = async (
 }
 
 /** If the unknown command is one of etcdctl, the message gives our name for it. */
-const named = (outcome: Outcome, argv: ReadonlyArray<string>): Outcome => {
+const named = (outcome: CliOutcome, argv: ReadonlyArray<string>): CliOutcome => {
   const hint = outcome._tag === 'Usage' ? nameHere(argv) : null
   return outcome._tag === 'Done' || hint === null ? outcome : { ...outcome, message: `${outcome.message}\n${hint}` }
 }
 
 /** Commander printed help because no command was given. */
-const misunderstood = ({ code, message }: CommanderError, [first, second]: ReadonlyArray<string>): Outcome => {
+const misunderstood = ({ code, message }: CommanderError, [first, second]: ReadonlyArray<string>): CliOutcome => {
   if (code === 'commander.help')
     return usage('Usage', first === 'help' && second !== undefined ? `There is no command ${second}.` : 'Say which command.')
   const command = specs.some((spec) => spec.usage.split(' ')[0] === first) ? `${first ?? ''} ` : ''
@@ -89,7 +89,7 @@ const add = (program: Commander, { usage, summary, notes, examples, settings, op
 }
 
 /** Commander passes the arguments, then the options, then itself. */
-const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>, given?: Io): Promise<Outcome> => {
+const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>, given?: Io): Promise<CliOutcome> => {
   const args = parsed
     .slice(0, -2)
     .flat()
@@ -130,7 +130,7 @@ const replicasHint = ({ loadForReplicas }: CommandSpec, { settings }: CommandCal
   return settings.replicas === undefined ? null : 'This command does not ask replicas: they have `rxraft state`, `follow` and `dispatch`.'
 }
 
-const asUser = async (spec: CommandSpec, command: Command, call: CommandCall): Promise<Outcome> => {
+const asUser = async (spec: CommandSpec, command: Command, call: CommandCall): Promise<CliOutcome> => {
   if (call.settings.user === undefined || !spec.settings.includes('user')) return command(call)
   const { loggedIn } = await import('./client/loggedIn.js')
   const known = await loggedIn(call.settings, call.io)

@@ -6,7 +6,7 @@ import { backupCommand } from '../client/savingBackup.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
 import { positionOption, timeOption, withArchive, withNewestChain } from './place.js'
@@ -30,7 +30,7 @@ export const backup: Command = async (call) => {
     const found = await archive.stateAt(moment)
     const { version, next, isApproximate, neighbours } = found
     const save = backupCommand((_, name, use, folder) => {
-      const make = async (scratch: Scratch): Promise<Outcome> => {
+      const make = async (scratch: Scratch): Promise<CliOutcome> => {
         const checked = checkReplicaBackup(name, await scratch.keep(found.backup(), 'Making the backup'))
         return use({ ...checked, details: { ...checked.details, version, next, isApproximate, neighbours } })
       }

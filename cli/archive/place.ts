@@ -21,7 +21,7 @@ import { messageOf } from '../../streams/storage/disk/errors.js'
 import { longWork } from '../client/progress.js'
 import { textOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
-import { type Outcome, refused } from '../outcome.js'
+import { type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { count, counted, timeWithZone } from '../view/format.js'
 import { parseTypedTime } from './time.js'
@@ -61,7 +61,7 @@ export const accessOf = (call: CommandCall): SinkAccess => {
 export const historiesOf = (call: CommandCall): Promise<ReadonlyArray<ArchiveHistory>> =>
   summarizeHistories(accessOf(call), isBucket(call.args[1] ?? '') ? listInParallel : listObjects)
 
-type Use = (archive: Archive<unknown>) => Promise<Outcome>
+type Use = (archive: Archive<unknown>) => Promise<CliOutcome>
 
 const open = async (call: CommandCall, list?: typeof listNewestChains): Promise<Archive<unknown>> => {
   const access = accessOf(call)
@@ -73,7 +73,7 @@ const open = async (call: CommandCall, list?: typeof listNewestChains): Promise<
 }
 
 /** Opens the history of the command, and shows the progress of long work on it. */
-export const withArchive = async (call: CommandCall, use: Use): Promise<Outcome> => {
+export const withArchive = async (call: CommandCall, use: Use): Promise<CliOutcome> => {
   const archive = await open(call)
   return use(archive).catch((error: unknown) => {
     if (error instanceof ArchiveError) return refusalOf(error, archive.ranges)
@@ -82,7 +82,7 @@ export const withArchive = async (call: CommandCall, use: Use): Promise<Outcome>
 }
 
 /** Opens only the newest chain, which spares a long listing. If that chain has a fault, an older one may stand in. */
-export const withNewestChain = async (call: CommandCall, use: Use): Promise<Outcome> =>
+export const withNewestChain = async (call: CommandCall, use: Use): Promise<CliOutcome> =>
   use(await open(call, listNewestChains)).catch((error: unknown) => {
     if (isArchiveFault(error)) return withArchive(call, use)
     throw error
@@ -104,7 +104,7 @@ export const positionOption = (call: CommandCall, name: string): string | undefi
   return typed
 }
 
-export const refusalOf = ({ reason, problem, candidates }: ArchiveError, ranges: ReadonlyArray<ArchiveRange> = []): Outcome => {
+export const refusalOf = ({ reason, problem, candidates }: ArchiveError, ranges: ReadonlyArray<ArchiveRange> = []): CliOutcome => {
   const flags = candidates
     .flatMap((moment) => Object.entries(moment))
     .map(([name, value]) => (value === true ? `--${name}` : `--${name} ${String(value)}`))

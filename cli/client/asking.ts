@@ -5,7 +5,7 @@ import { Problem } from '../../streams/products/kv/json/problem.js'
 import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { begin, type ExchangeRequest } from '../../streams/base/http/exchange.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, refused, unknown } from '../outcome.js'
+import { type CliOutcome, refused, unknown } from '../outcome.js'
 import { connecting } from './connecting.js'
 import { decoded } from './memberLines.js'
 import { endpointsOf } from './withClient.js'
@@ -23,8 +23,8 @@ export const asking = (
   settings: Settings,
   question: Question,
   timeoutMs: number,
-  read: (body: IncomingMessage) => Promise<Outcome>,
-): Promise<Outcome> =>
+  read: (body: IncomingMessage) => Promise<CliOutcome>,
+): Promise<CliOutcome> =>
   connecting(settings, (connector) => {
     const asked$ = defer(() => askEach(connector, endpointsOf(settings), question, read))
     return firstValueFrom(race(asked$, timer(timeoutMs).pipe(map(() => late(question.shownBy, timeoutMs)))))
@@ -34,9 +34,9 @@ const askEach = async (
   connector: Connector,
   endpoints: ReadonlyArray<string>,
   question: Question,
-  read: (body: IncomingMessage) => Promise<Outcome>,
-): Promise<Outcome> => {
-  let last: Outcome | null = null
+  read: (body: IncomingMessage) => Promise<CliOutcome>,
+): Promise<CliOutcome> => {
+  let last: CliOutcome | null = null
   let why = ''
   for (const endpoint of endpoints) {
     const begun = await firstValueFrom(begin(connector, originOf(endpoint), question))
@@ -53,11 +53,11 @@ const askEach = async (
   return last ?? unavailable(endpoints, why)
 }
 
-const refusal = async (shownBy: Question['shownBy'], body: IncomingMessage): Promise<Outcome> =>
+const refusal = async (shownBy: Question['shownBy'], body: IncomingMessage): Promise<CliOutcome> =>
   failed(shownBy, decoded(Problem, await text(body)))
 
 /** The outcome if a server refused, or if its answer cannot be read. */
-export const failed = (shownBy: Question['shownBy'], problem: Problem | null): Outcome => {
+export const failed = (shownBy: Question['shownBy'], problem: Problem | null): CliOutcome => {
   if (problem === null)
     return shownBy === null ? notUnderstood : unknown('Lost', `The answer broke off before the change was over. ${lookFirst(shownBy)}`)
   const { tag, message } = problem.error
@@ -71,13 +71,13 @@ const notUnderstood = refused(
   'The answer is not understood: check that --endpoints names HTTP ports, not those for etcd or peers, and that the versions of rxraft fit.',
 )
 
-const unavailable = (endpoints: ReadonlyArray<string>, why: string): Outcome => {
+const unavailable = (endpoints: ReadonlyArray<string>, why: string): CliOutcome => {
   const asked = `Asked: ${endpoints.join(', ')}. --endpoints says where servers are.`
   const lastTry = `The last try: ${why.replace(/\.?$/, '.')}`
   return refused('Unavailable', `No server answers. ${asked} ${lastTry}`)
 }
 
-const late = (shownBy: Question['shownBy'], timeoutMs: number): Outcome =>
+const late = (shownBy: Question['shownBy'], timeoutMs: number): CliOutcome =>
   shownBy === null
     ? refused('Timeout', `No server answered within ${timeoutMs} ms: see \`rxraft status\`.`)
     : unknown('Timeout', `The change was not over within ${timeoutMs} ms. ${lookFirst(shownBy)}`)

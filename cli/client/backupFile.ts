@@ -5,7 +5,7 @@ import type { KvStore } from '../../src/products/kv/store.js'
 import { backupIn } from '../../streams/products/kv/etcd/snapshotFile.js'
 import { inPieces, type LargeBytes, rangeOf } from '../../streams/storage/disk/largeBytes.js'
 import { unreadable } from '../../streams/base/text/file.js'
-import { type Outcome, refused } from '../outcome.js'
+import { type CliOutcome, refused } from '../outcome.js'
 import type { Needed, Scratch } from './scratch.js'
 
 /*
@@ -41,7 +41,7 @@ export interface Source {
   readonly name: string
   /** False: the backup is of one group, even if that gave keys to others. */
   readonly isWhole: boolean
-  readonly read: (part: Part) => Promise<either.Either<Outcome, GroupBytes>>
+  readonly read: (part: Part) => Promise<either.Either<CliOutcome, GroupBytes>>
 }
 
 /** A backup that was read and checked. It is valid as long as its scratch. */
@@ -55,7 +55,7 @@ export const backupFrom = async (
   { name, isWhole, read }: Source,
   scratch: Scratch,
   needed: Needed,
-): Promise<either.Either<Outcome, Backup>> => {
+): Promise<either.Either<CliOutcome, Backup>> => {
   const parts = [root]
   const groups: SavedGroup[] = []
   try {
@@ -88,14 +88,14 @@ export function* piecesOf(groups: ReadonlyArray<GroupBytes>): Generator<Buffer, 
 }
 
 /** Opens a file or a pipe with a backup. */
-export const openBackup = (name: string, scratch: Scratch): Promise<either.Either<Outcome, LargeBytes>> =>
+export const openBackup = (name: string, scratch: Scratch): Promise<either.Either<CliOutcome, LargeBytes>> =>
   reading(name, async () => either.right(await scratch.open(name)))
 
 /** Checks the backup of a key/value store. */
-export const checkBackup = (name: string, file: LargeBytes, scratch: Scratch, needed: Needed): Promise<either.Either<Outcome, Backup>> =>
+export const checkBackup = (name: string, file: LargeBytes, scratch: Scratch, needed: Needed): Promise<either.Either<CliOutcome, Backup>> =>
   reading(name, () => backupFrom(sourceIn(name, file), scratch, needed))
 
-const reading = async <A>(name: string, read: () => Promise<either.Either<Outcome, A>>): Promise<either.Either<Outcome, A>> => {
+const reading = async <A>(name: string, read: () => Promise<either.Either<CliOutcome, A>>): Promise<either.Either<CliOutcome, A>> => {
   try {
     return await read()
   } catch (error) {
@@ -106,7 +106,7 @@ const reading = async <A>(name: string, read: () => Promise<either.Either<Outcom
 const sourceIn = (name: string, file: LargeBytes): Source => {
   const isWhole = file.size > header.length && [header, partialHeader].some((one) => file.read(0, one.length).equals(one))
   let at = header.length
-  const next = (): either.Either<Outcome, GroupBytes> => {
+  const next = (): either.Either<CliOutcome, GroupBytes> => {
     const start = at + lengthBytes
     const length = start < file.size ? file.read(at, start).readBigUInt64BE() : null
     const isMissing = length !== null && length >> 56n === 1n && file.read(0, header.length).equals(partialHeader)
@@ -116,13 +116,13 @@ const sourceIn = (name: string, file: LargeBytes): Source => {
   return { name, isWhole, read: () => Promise.resolve(isWhole ? next() : either.right({ bytes: file })) }
 }
 
-export const withoutSpace = (name: string, { folder }: Scratch, error: unknown): Outcome =>
+export const withoutSpace = (name: string, { folder }: Scratch, error: unknown): CliOutcome =>
   refused(
     'Unreadable',
     `${name} could not be read to its end (${messageOf(error)}). A large backup needs room in ${folder}: check that disk.`,
   )
 
-const sentence = (file: string, error: SnapshotError): Outcome => {
+const sentence = (file: string, error: SnapshotError): CliOutcome => {
   switch (error._tag) {
     case 'NoSnapshot':
       return refused(error._tag, `${file} is not a backup: name a file that \`rxraft backup\` made.`)
@@ -133,7 +133,7 @@ const sentence = (file: string, error: SnapshotError): Outcome => {
   }
 }
 
-export const damaged = (file: string, reason: string): Outcome =>
+export const damaged = (file: string, reason: string): CliOutcome =>
   refused('DamagedSnapshot', `${file} is damaged: ${reason}. Take another backup.`)
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

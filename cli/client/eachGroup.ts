@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { Shards } from '../../streams/products/kv/json/shards.js'
 import type { Settings } from '../config/settings.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { listed } from '../view/directory.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { connecting } from './connecting.js'
@@ -42,13 +42,13 @@ const atOnce = 16
  * Does `work` in each group of a sharded store, also if one of them fails. A store without shards is its only group.
  * The details are those of group 0, and `groups` has those of all.
  */
-export const inEachGroup = async (settings: Settings, work: (settings: Settings) => Promise<Outcome>): Promise<Outcome> => {
+export const inEachGroup = async (settings: Settings, work: (settings: Settings) => Promise<CliOutcome>): Promise<CliOutcome> => {
   const found = await groupsAt(settings)
   // The work waits for servers that are starting.
   const alone = found === null || found.length === 0 ? await work(settings) : null
   const groups = found ?? (alone?._tag === 'Done' ? await groupsAt(settings) : null) ?? []
   if (alone !== null && groups.length === 0) return alone
-  const ends: Array<ShardGroup & { readonly outcome: Outcome }> = []
+  const ends: Array<ShardGroup & { readonly outcome: CliOutcome }> = []
   for (let i = 0; i < groups.length; i += atOnce) {
     const some = groups.slice(i, i + atOnce).map(async (one) => ({ ...one, outcome: await work({ ...settings, group: one.group }) }))
     ends.push(...(await Promise.all(some)))

@@ -1,7 +1,7 @@
 import { lastValueFrom, map } from 'rxjs'
 import type { KvAnswer, KvCommand } from '../../src/products/kv/index.js'
 import type { Client, KvReadOptions } from '../../streams/kv.js'
-import { type Answer, answerIn, expecting } from '../../streams/products/kv/client/asking.js'
+import { type KvAnswerOf, answerIn, expecting } from '../../streams/products/kv/client/asking.js'
 
 /** Executes a command that has no method of its own. Rejects with a `ClientError`, as the methods do. */
 export const execute = <Tag extends KvAnswer['_tag']>(
@@ -9,4 +9,4 @@ export const execute = <Tag extends KvAnswer['_tag']>(
   command: KvCommand,
   tag: Tag,
   how?: KvReadOptions,
-): Promise<Answer<Tag>> => lastValueFrom(client.execute(command, how).pipe(map(answerIn), map(expecting(tag))))
+): Promise<KvAnswerOf<Tag>> => lastValueFrom(client.execute(command, how).pipe(map(answerIn), map(expecting(tag))))

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import { Token } from '../../streams/products/kv/json/userAnswers.js'
 import { readText } from '../../streams/base/text/file.js'
 import type { CommandCall } from '../command.js'
-import { done, type Outcome, usage } from '../outcome.js'
+import { done, type CliOutcome, usage } from '../outcome.js'
 import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
 import { passwordIn, passwordTyped } from './password.js'
@@ -12,7 +12,7 @@ import { passwordIn, passwordTyped } from './password.js'
 type Settings = CommandCall['settings']
 
 /** The settings with the token of `--user`, whose password is asked for. Without `--user` they stay as they are. */
-export const loggedIn = async (settings: Settings, io: CommandCall['io']): Promise<either.Either<Outcome, Settings>> => {
+export const loggedIn = async (settings: Settings, io: CommandCall['io']): Promise<either.Either<CliOutcome, Settings>> => {
   const { user: name, passwordFile, token: _, ...rest } = settings
   if (name === undefined) return either.right(settings)
   const password = await passwordOf(name, passwordFile, io)
@@ -30,7 +30,7 @@ export const loggedIn = async (settings: Settings, io: CommandCall['io']): Promi
   return either.right({ ...rest, token })
 }
 
-const passwordOf = async (name: string, file: string | undefined, io: CommandCall['io']): Promise<either.Either<Outcome, string>> => {
+const passwordOf = async (name: string, file: string | undefined, io: CommandCall['io']): Promise<either.Either<CliOutcome, string>> => {
   if (file !== undefined) return passwordIn(file, await readText(file))
   return io.stdin.isTTY
     ? passwordTyped(io, name)

@@ -5,7 +5,7 @@ import type { ShardStep } from '../../src/products/kv/shards/steps.js'
 import { Problem } from '../../streams/products/kv/json/problem.js'
 import type { Membership } from '../../streams/server/contract/membershipRequest.js'
 import type { CommandCall } from '../command.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { print } from '../print.js'
 import { asking, failed } from './asking.js'
 import { decoded, detailsOf, Members, memberTable, Stage, stageText } from './memberLines.js'
@@ -19,7 +19,7 @@ export const listMs = 10_000
 export const changeMs = 3_600_000
 
 /** The members, from the first server that answers. */
-export const listMembers = ({ settings }: Pick<CommandCall, 'settings'>): Promise<Outcome> => {
+export const listMembers = ({ settings }: Pick<CommandCall, 'settings'>): Promise<CliOutcome> => {
   const request = { method: 'GET', path, headers: {}, body: new Uint8Array(0), shownBy: null }
   return asking(settings, request, settings.timeoutMs ?? listMs, async (body) => {
     const members = decoded(Members, await text(body))
@@ -28,7 +28,7 @@ export const listMembers = ({ settings }: Pick<CommandCall, 'settings'>): Promis
 }
 
 /** Asks for a change, and prints its stages until it is over. */
-export const changeMembers = async ({ settings, json, io }: CommandCall, change: Membership): Promise<Outcome> => {
+export const changeMembers = async ({ settings, json, io }: CommandCall, change: Membership): Promise<CliOutcome> => {
   const headers = { 'content-type': 'application/json' }
   const request = { method: 'POST', path: `${path}?waits`, headers, body: Buffer.from(JSON.stringify(change)), shownBy }
   const out = json ? io.stderr : io.stdout
@@ -41,7 +41,7 @@ export const changeMembers = async ({ settings, json, io }: CommandCall, change:
 }
 
 /** An empty line is a keep-alive. */
-const follow = async (body: Readable, report: (stage: Stage) => Promise<void>): Promise<Outcome> => {
+const follow = async (body: Readable, report: (stage: Stage) => Promise<void>): Promise<CliOutcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const stage = decoded(Stage, line)
@@ -52,10 +52,10 @@ const follow = async (body: Readable, report: (stage: Stage) => Promise<void>): 
   return failed(shownBy, null)
 }
 
-export const listed = ({ leader, joint, members }: Members): Outcome =>
+export const listed = ({ leader, joint, members }: Members): CliOutcome =>
   done({ leader, joint, members: detailsOf(members) }, memberTable(members, leader))
 
-export const committed = (stage: Extract<Stage, { readonly stage: 'Committed' }>): Outcome => {
+export const committed = (stage: Extract<Stage, { readonly stage: 'Committed' }>): CliOutcome => {
   const { index, joint, members } = stage
   return done({ index, joint, members: detailsOf(members) }, `${stageText(stage)}\n${memberTable(members)}`)
 }

@@ -1,11 +1,11 @@
 import { either } from 'fp-ts'
 import { textIn } from '../../streams/base/text/file.js'
 import type { CommandCall } from '../command.js'
-import { interrupted, type Outcome, usage } from '../outcome.js'
+import { interrupted, type CliOutcome, usage } from '../outcome.js'
 import { valueOf } from './values.js'
 
 type Io = CommandCall['io']
-type Asked = Promise<either.Either<Outcome, string>>
+type Asked = Promise<either.Either<CliOutcome, string>>
 
 /** More than anyone types. Later characters are dropped. */
 const maxLength = 1_024
@@ -52,8 +52,8 @@ export const newPassword = async (io: Io, name: string): Asked => {
 }
 
 /** The password in the first line of a text, which was read from `source`. */
-export const passwordIn = (source: string, text: either.Either<string, string>): either.Either<Outcome, string> =>
+export const passwordIn = (source: string, text: either.Either<string, string>): either.Either<CliOutcome, string> =>
   either.isLeft(text) ? either.left(usage('Usage', text.left)) : filled(`the first line of ${source}`, text.right.split('\n')[0]!)
 
-const filled = (source: string, password: string): either.Either<Outcome, string> =>
+const filled = (source: string, password: string): either.Either<CliOutcome, string> =>
   password === '' ? either.left(usage('Usage', `${source} is empty: a password has at least one character`)) : either.right(password)

@@ -4,7 +4,7 @@ import type { Io } from '../io.js'
 import { bar, count, counted, duration } from '../view/format.js'
 
 /** The progress of a load. */
-export interface Progress {
+export interface CliProgress {
   readonly done: number
   readonly retries: number
   /** The part of the input that was read, from 0 to 1; null if the length is not known. */
@@ -13,7 +13,7 @@ export interface Progress {
 }
 
 /** A line for a terminal of this width: ` 42 % ██████░░░░  115,200 keys  12,340/s  17 s left`. */
-export const progressLine = (progress: Progress, columns: number): string => {
+export const progressLine = (progress: CliProgress, columns: number): string => {
   const { done, part, elapsedMs } = progress
   const metrics = [
     counted(done, 'key'),
@@ -27,16 +27,16 @@ export const progressLine = (progress: Progress, columns: number): string => {
 }
 
 /** The same, without a terminal. */
-export const progressText = (progress: Progress): string => {
+export const progressText = (progress: CliProgress): string => {
   const { done, part, elapsedMs } = progress
   const percent = part === null ? [] : [`${Math.floor(part * 100)} %`]
   return [...percent, counted(done, 'key'), duration(elapsedMs), ...repeated(progress)].join('  ')
 }
 
-const left = ({ part, elapsedMs }: Progress): ReadonlyArray<string> =>
+const left = ({ part, elapsedMs }: CliProgress): ReadonlyArray<string> =>
   part === null || part < 0.01 ? [] : [`${duration((elapsedMs / part) * (1 - part))} left`]
 
-const repeated = ({ retries }: Progress): ReadonlyArray<string> => (retries === 0 ? [] : [`${count(retries)} repeated`])
+const repeated = ({ retries }: CliProgress): ReadonlyArray<string> => (retries === 0 ? [] : [`${count(retries)} repeated`])
 
 const drawEveryMs = 100
 /**
@@ -53,7 +53,7 @@ export class ProgressReporter {
 
   constructor(private readonly stderr: Io['stderr']) {}
 
-  report(progress: Progress): void {
+  report(progress: CliProgress): void {
     const { stderr } = this
     if (!stderr.isTTY) return this.reportLine(progress)
     if (progress.elapsedMs - this.drawnAt < drawEveryMs) return
@@ -65,7 +65,7 @@ export class ProgressReporter {
     if (this.stderr.isTTY) this.stderr.write('\r\u001b[K')
   }
 
-  private reportLine(progress: Progress): void {
+  private reportLine(progress: CliProgress): void {
     const { part, elapsedMs } = progress
     const step = Math.floor(part === null ? elapsedMs / lineEveryMs : part / linePart)
     // The summary reports the end.

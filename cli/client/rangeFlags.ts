@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import type { RangeOptions } from '../../streams/kv.js'
 import { bounds, sortables } from '../../streams/products/kv/rangeOptions.js'
 import type { CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { flagOf, wholeOption } from './values.js'
 
 type Selected = Omit<RangeOptions, 'revision' | 'limit'>
@@ -10,7 +10,7 @@ type Selected = Omit<RangeOptions, 'revision' | 'limit'>
 const flags = ['descending', 'keysOnly', 'countOnly'] as const
 
 /** Which keys a listing has, and in which order. Only a listing takes these options. */
-export const selectedBy = (call: CommandCall): either.Either<Outcome, Selected> => {
+export const selectedBy = (call: CommandCall): either.Either<CliOutcome, Selected> => {
   const { options } = call
   const given = [...flags, 'sortBy', ...bounds].find((name) => options[name] !== undefined)
   if (given !== undefined && options['prefix'] !== true) return either.left(usage('Usage', `${flagOf(given)} goes with --prefix`))

@@ -6,7 +6,7 @@ import { randomHex } from '../../streams/storage/disk/randomHex.js'
 import { syncDirectory } from '../../streams/storage/disk/sync.js'
 import type { Command, CommandCall } from '../command.js'
 import { behindLinks } from '../links.js'
-import { type Details, done, type Outcome, refused, usage } from '../outcome.js'
+import { type Details, done, type CliOutcome, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { messageOf } from './backupFile.js'
 import { rename } from '../../streams/storage/disk/rename.js'
@@ -24,7 +24,7 @@ export interface Checked {
 }
 
 /** Gets a backup for the file `name`, and passes it to `use`. `folder` has room for temporary files. */
-export type WithBackup = (call: CommandCall, name: string, use: (backup: Checked) => Promise<Outcome>, folder?: string) => Promise<Outcome>
+export type WithBackup = (call: CommandCall, name: string, use: (backup: Checked) => Promise<CliOutcome>, folder?: string) => Promise<CliOutcome>
 
 /** The command that writes such a backup to a file, a pipe or a device. */
 export const backupCommand =
@@ -35,14 +35,14 @@ export const backupCommand =
     return there === null || there.isFile() ? save(withBackup, call, file) : hand(withBackup, call, file, there)
   }
 
-const saved = (file: string, backup: Checked, text = `${backup.text}\n`): Outcome => done({ file, ...backup.details }, text)
+const saved = (file: string, backup: Checked, text = `${backup.text}\n`): CliOutcome => done({ file, ...backup.details }, text)
 
 /** Writes into a pipe or a device. */
-const hand = async (withBackup: WithBackup, call: CommandCall, file: string, there: Stats): Promise<Outcome> => {
+const hand = async (withBackup: WithBackup, call: CommandCall, file: string, there: Stats): Promise<CliOutcome> => {
   const stdout = fstatSync(1)
   const isStdout = there.dev === stdout.dev && there.ino === stdout.ino
   if (isStdout && call.json) return usage('Usage', `${file} has the answer of --json: leave that out, or name another file`)
-  const write = async (backup: Checked): Promise<Outcome> => {
+  const write = async (backup: Checked): Promise<CliOutcome> => {
     if (isStdout) for (const piece of backup.pieces) await print(call.io.stdout, piece)
     else await writeFile(file, backup.pieces)
     return isStdout ? saved(file, backup, '') : saved(file, backup)
@@ -53,12 +53,12 @@ const hand = async (withBackup: WithBackup, call: CommandCall, file: string, the
 }
 
 /** An older file of that name stays until the new one is complete, checked and durable. */
-const save = async (withBackup: WithBackup, call: CommandCall, name: string): Promise<Outcome> => {
+const save = async (withBackup: WithBackup, call: CommandCall, name: string): Promise<CliOutcome> => {
   try {
     const file = await behindLinks(name)
     const part = `${file}.part`
     const handle = await open(part, 'w', 0o600)
-    const write = async (backup: Checked): Promise<Outcome> => {
+    const write = async (backup: Checked): Promise<CliOutcome> => {
       await writeFile(handle, backup.pieces)
       await handle.sync()
       await handle.close()

@@ -6,18 +6,18 @@ import { Problem } from '../../streams/products/kv/json/problem.js'
 import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { exchange } from '../../streams/base/http/exchange.js'
 import type { CommandCall } from '../command.js'
-import { type Details, done, type Json, type Outcome, refused, unknown } from '../outcome.js'
+import { type Details, done, type Json, type CliOutcome, refused, unknown } from '../outcome.js'
 import { decoded } from './memberLines.js'
 import { textOption } from './values.js'
 
 export const Transferred = t.type({ leader: t.string, term: t.number })
 const maxAnswerBytes = 64 << 10
 
-export const transferred = ({ leader, term }: t.TypeOf<typeof Transferred>): Outcome =>
+export const transferred = ({ leader, term }: t.TypeOf<typeof Transferred>): CliOutcome =>
   done({ leader, term }, `${leader} leads in term ${term}\n`)
 
 /** The server in `--to`. Null leaves the choice to the leader. `reason` is a server's word for a bad name. */
-export const successorIn = (call: CommandCall, reason: string): either.Either<Outcome, string | null> => {
+export const successorIn = (call: CommandCall, reason: string): either.Either<CliOutcome, string | null> => {
   const to = textOption(call, 'to')
   return to === null || isNodeId(to)
     ? either.right(to)
@@ -32,7 +32,7 @@ export const askTransfer = async (
   endpoint: string,
   to: string | null,
   timeoutMs: number,
-): Promise<Outcome | null> => {
+): Promise<CliOutcome | null> => {
   const path = `/v1/transfer${to === null ? '' : `?to=${encodeURIComponent(to)}`}`
   const question = { method: 'POST', path, headers: {}, body: new Uint8Array(0) }
   const late$ = timer(timeoutMs).pipe(map(() => ({ _tag: 'Lost' as const })))

@@ -2,7 +2,7 @@ import type * as t from 'io-ts'
 import { text } from 'node:stream/consumers'
 import { AuthChanged, type Permission } from '../../streams/products/kv/json/userAnswers.js'
 import type { CommandCall } from '../command.js'
-import { done, type Json, type Outcome } from '../outcome.js'
+import { done, type Json, type CliOutcome } from '../outcome.js'
 import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
 import { printable } from '../../streams/base/text/printable.js'
@@ -17,7 +17,7 @@ export const readAuth = <A extends { readonly [name: string]: Json }>(
   path: string,
   codec: t.Type<A, unknown>,
   textOf: (answer: A) => string,
-): Promise<Outcome> => {
+): Promise<CliOutcome> => {
   const question = { method: 'GET', path, headers: {}, body: new Uint8Array(0), shownBy: null }
   return asking(settings, question, settings.timeoutMs ?? askMs, async (body) => {
     const answer = decoded(codec, await text(body))
@@ -26,7 +26,7 @@ export const readAuth = <A extends { readonly [name: string]: Json }>(
 }
 
 /** Changes users and roles. `message` is printed when it is done. */
-export const changeAuth = ({ settings }: CommandCall, change: object, message: string): Promise<Outcome> => {
+export const changeAuth = ({ settings }: CommandCall, change: object, message: string): Promise<CliOutcome> => {
   const shownBy = 'rxraft user list'
   const headers = { 'content-type': 'application/json' }
   const question = { method: 'POST', path: '/v1/auth', headers, body: Buffer.from(JSON.stringify(change)), shownBy }

@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { LeaseId } from '../../src/products/kv/ids.js'
 import type { KvItem } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
-import { type Details, type Outcome, usage } from '../outcome.js'
+import { type Details, type CliOutcome, usage } from '../outcome.js'
 import { count, counted } from '../view/format.js'
 import { printable } from '../../streams/base/text/printable.js'
 
@@ -14,7 +14,7 @@ export const valueOf = async (
   argument: string,
   io: CommandCall['io'],
   advice = 'split the value over several keys',
-): Promise<either.Either<Outcome, Uint8Array>> => {
+): Promise<either.Either<CliOutcome, Uint8Array>> => {
   if (argument !== '-') return either.right(Buffer.from(argument))
   const chunks: Uint8Array[] = []
   let bytes = 0
@@ -46,13 +46,13 @@ export const wholeOption = <A>(
   name: string,
   fallback: A,
   bounds?: Bounds,
-): either.Either<Outcome, number | A> => {
+): either.Either<CliOutcome, number | A> => {
   const text = options[name]
   return text === undefined ? either.right(fallback) : wholeIn(String(text), flagOf(name), bounds)
 }
 
 /** Parses a whole number. A refusal calls it `name`. */
-export const wholeIn = (text: string, name: string, bounds?: Bounds): either.Either<Outcome, number> => {
+export const wholeIn = (text: string, name: string, bounds?: Bounds): either.Either<CliOutcome, number> => {
   const { min = 0, max = Infinity } = bounds ?? {}
   const value = /^\d{1,15}$/.test(text) ? Number(text) : NaN
   if (value >= min && value <= max) return either.right(value)
@@ -61,7 +61,7 @@ export const wholeIn = (text: string, name: string, bounds?: Bounds): either.Eit
 }
 
 /** Parses the id of a lease. A refusal calls it `name`. */
-export const leaseIn = (text: string, name: string): either.Either<Outcome, LeaseId> =>
+export const leaseIn = (text: string, name: string): either.Either<CliOutcome, LeaseId> =>
   LeaseId.is(text)
     ? either.right(text)
     : either.left(usage('Usage', `${name} is ${JSON.stringify(text)}, not 16 hexadecimal digits, as \`rxraft lease grant\` prints them`))

@@ -1,5 +1,5 @@
 import type { ShardStep } from '../../src/products/kv/shards/steps.js'
-import type { Outcome } from '../outcome.js'
+import type { CliOutcome } from '../outcome.js'
 import { stepText } from '../view/stepText.js'
 
 /** Remembers what a change of a sharded store waits for. So a command that gives up can say it. */
@@ -11,7 +11,7 @@ export class Waits {
     else this.byGroup.delete(step.group)
   }
 
-  explain(outcome: Outcome): Outcome {
+  explain(outcome: CliOutcome): CliOutcome {
     const waits = [...this.byGroup.values()]
     if (outcome._tag !== 'Unknown' || waits.length === 0) return outcome
     return { ...outcome, message: `${outcome.message} At last, ${waits.slice(0, 3).join('; ')}.`, details: { ...outcome.details, waits } }

@@ -15,7 +15,7 @@ import {
 } from 'rxjs'
 import { type Client, ClientError, type Held } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
-import { done, interrupted, type Outcome, refused } from '../outcome.js'
+import { done, interrupted, type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { printable } from '../../streams/base/text/printable.js'
 
@@ -28,7 +28,7 @@ export interface Claim {
 }
 
 /** Emits an outcome when it is done. If the lock or election is lost meanwhile, `lost$` emits the outcome for that. */
-export type Work = (held: Held, lost$: Observable<Outcome>) => Observable<Outcome>
+export type Work = (held: Held, lost$: Observable<CliOutcome>) => Observable<CliOutcome>
 
 /**
  * Waits for a lock or an election, and does `work` while it is held. Gives it up before it returns.
@@ -37,7 +37,7 @@ export type Work = (held: Held, lost$: Observable<Outcome>) => Observable<Outcom
  *   lost$        --------l
  *   work         ---o          o: its outcome; it is given up then
  */
-export const whileHeld = async ({ client, what, held$, interrupt$ }: Claim, work: Work): Promise<Outcome> => {
+export const whileHeld = async ({ client, what, held$, interrupt$ }: Claim, work: Work): Promise<CliOutcome> => {
   const lost = lostOf(what)
   const outcome$ = held$.pipe(
     materialize(),
@@ -77,7 +77,7 @@ export const holding =
     return merge(from(print(io.stdout, `${line}\n`)).pipe(ignoreElements()), io.interrupt$.pipe(map(() => done({ key, token }))), lost$)
   }
 
-const lostOf = (what: Claim['what']): Outcome =>
+const lostOf = (what: Claim['what']): CliOutcome =>
   refused('Lost', `The ${what} was lost: no server renewed its lease in time, or the lease was revoked. Another process may have it now.`)
 
 /**

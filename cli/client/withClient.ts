@@ -4,7 +4,7 @@ import { httpTransport } from '../../streams/node.js'
 import { endpointOf, localPeers } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
 import { credentialsOf } from './credentials.js'
-import { type Failure, type Outcome, refused, unknown } from '../outcome.js'
+import { type CliFailure, type CliOutcome, refused, unknown } from '../outcome.js'
 
 /** True if servers answer HTTPS. An endpoint with a scheme of its own is asked as it says. */
 export const isSecure = ({ ca, cert }: Settings): boolean => ca !== undefined || cert !== undefined
@@ -26,7 +26,7 @@ const urlsOf = (settings: Settings): ReadonlyArray<string> => {
 }
 
 /** Does `work` with a client and closes it afterwards. Turns the client's errors into outcomes. */
-export const withClient = async (settings: Settings, work: (client: Client) => Promise<Outcome>): Promise<Outcome> => {
+export const withClient = async (settings: Settings, work: (client: Client) => Promise<CliOutcome>): Promise<CliOutcome> => {
   const { timeoutMs, group } = settings
   const endpoints = urlsOf(settings)
   const transport = httpTransport({ tls: await credentialsOf(settings), token: settings.token ?? null })
@@ -46,7 +46,7 @@ export const withClient = async (settings: Settings, work: (client: Client) => P
 }
 
 /** The outcome that decides the exit code: done, not done, or unknown. */
-export const outcomeOf = (failure: ClientFailure, endpoints: ReadonlyArray<string>): Failure<'Refused' | 'Unknown'> => {
+export const outcomeOf = (failure: ClientFailure, endpoints: ReadonlyArray<string>): CliFailure<'Refused' | 'Unknown'> => {
   switch (failure._tag) {
     case 'Refused':
       return refused(failure.refusal._tag, failure.message)

@@ -13,13 +13,13 @@ import { groupsAt, type ShardGroup } from '../client/eachGroup.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import { backupCommand, backupMs, type WithBackup } from '../client/savingBackup.js'
 import type { Settings } from '../config/settings.js'
-import { done, exitCodeOf, type Outcome, refused, unansweredCode } from '../outcome.js'
+import { done, exitCodeOf, type CliOutcome, refused, unansweredCode } from '../outcome.js'
 
 const noBackupSent = refused('NoSnapshot', 'What the server sent is not a backup: check that --endpoints names HTTP ports of rxraft.')
 
 /** Gets all groups and checks them, before `use` sees any. */
 const withBackup: WithBackup = ({ settings, options, io }, name, use, folder) => {
-  const fetch = async (scratch: Scratch): Promise<Outcome> => {
+  const fetch = async (scratch: Scratch): Promise<CliOutcome> => {
     const ofGroup = (group: number): ReturnType<typeof groupFrom> =>
       groupFrom(group === rootGroup ? settings : { ...settings, group }, scratch)
     const read: Source['read'] = async (part) => {
@@ -43,7 +43,7 @@ const withBackup: WithBackup = ({ settings, options, io }, name, use, folder) =>
   return withScratch(io, fetch, folder)
 }
 
-const isUnanswered = (failure: Outcome & { readonly reason: string }): boolean =>
+const isUnanswered = (failure: CliOutcome & { readonly reason: string }): boolean =>
   exitCodeOf(failure) === unansweredCode || failure.reason === 'NotLeader'
 
 /**
@@ -55,7 +55,7 @@ const standIn = async (
   groups: ReadonlyArray<ShardGroup>,
   ofGroup: (group: number) => ReturnType<typeof groupFrom>,
   scratch: Scratch,
-  failure: Outcome,
+  failure: CliOutcome,
 ): ReturnType<Source['read']> => {
   const parts = groups.map((one) => ({ group: one.group, prefix: prefixFrom(one.prefix) }))
   const inner = parts.filter((one) => one.group !== group && one.prefix.startsWith(prefix))
@@ -73,7 +73,7 @@ const standIn = async (
 }
 
 /** Asks the servers for the backup of one group. */
-const groupFrom = async (settings: Settings, scratch: Scratch): Promise<either.Either<Outcome, LargeBytes>> => {
+const groupFrom = async (settings: Settings, scratch: Scratch): Promise<either.Either<CliOutcome, LargeBytes>> => {
   const question = { method: 'GET', path: '/v1/backup', headers: {}, body: new Uint8Array(0), shownBy: null } as const
   let bytes: LargeBytes | null = null
   const outcome = await asking(settings, question, settings.timeoutMs ?? backupMs, async (body) => {

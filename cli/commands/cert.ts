@@ -4,7 +4,7 @@ import type { Holder } from '../certificates/certificate.js'
 import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import type { Peer } from '../config/peer.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, type CliOutcome, refused, usage } from '../outcome.js'
 
 const defaultDays = 365
 
@@ -53,7 +53,7 @@ const mistakeIn = (peers: ReadonlyArray<Peer>, hostNames: ReadonlyArray<string>,
 
 const dateOf = (date: Date): string => date.toISOString().slice(0, 10)
 
-const summaryOf = (directory: string, isNew: boolean, made: ReadonlyArray<CertifiedFiles>): Outcome => {
+const summaryOf = (directory: string, isNew: boolean, made: ReadonlyArray<CertifiedFiles>): CliOutcome => {
   const certificates = made.map(({ name, cert, key, validUntil }) => ({ name, cert, key, validUntil: validUntil.toISOString() }))
   const lines = [
     isNew

@@ -7,7 +7,7 @@ import { wholeIn, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
 import type { Settings } from '../config/settings.js'
-import { done, type Outcome, usage } from '../outcome.js'
+import { done, type CliOutcome, usage } from '../outcome.js'
 
 /** `rxraft compact REVISION`, and `rxraft compact --keep N`. */
 export const compact: Command = async (call) => {
@@ -28,13 +28,13 @@ export const compact: Command = async (call) => {
   return done({ ...outcome.details, warning }, `${String(outcome.text)}${warning}\n`)
 }
 
-const compactTo = async (client: Client, oldest: number): Promise<Outcome> => {
+const compactTo = async (client: Client, oldest: number): Promise<CliOutcome> => {
   const { revision } = await execute(client, { _tag: 'Compact', revision: asRevision(oldest) }, 'CompactDone')
   return done({ compactRevision: oldest, revision }, `revision ${oldest} is the oldest now\n`)
 }
 
 /** A store that has no more than `count` revisions is as it should be. */
-const keeping = async (settings: Settings, count: number): Promise<Outcome> => {
+const keeping = async (settings: Settings, count: number): Promise<CliOutcome> => {
   const outcome = await withClient(settings, async (client) => {
     // Each group answers this, whatever keys it has.
     const { revision } = await execute(client, { _tag: 'SetLimits', limits: {} }, 'LimitsSet')

@@ -7,7 +7,7 @@ import { lineOf } from '../../streams/testing/trace/lineOf.js'
 import { readText } from '../../streams/base/text/file.js'
 import { wholeOption } from '../client/values.js'
 import type { Command, CommandCall } from '../command.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, type CliOutcome, refused, usage } from '../outcome.js'
 import { simSettings } from '../sim/options.js'
 import { runOptionsOf, runSeed } from '../sim/run.js'
 import { count } from '../view/format.js'
@@ -32,7 +32,7 @@ export const draw: Command = async (call) => {
   return either.isLeft(recorded) ? recorded.left : pictureOf(recorded.right, call.options['from'] === undefined)
 }
 
-const recordedIn = async (call: CommandCall, span: Span): Promise<either.Either<Outcome, Recorded>> => {
+const recordedIn = async (call: CommandCall, span: Span): Promise<either.Either<CliOutcome, Recorded>> => {
   const { args, options } = call
   const [file] = args
   if (file === undefined && options['seed'] === undefined)
@@ -44,7 +44,7 @@ const recordedIn = async (call: CommandCall, span: Span): Promise<either.Either<
   return read(file, span)
 }
 
-const simulated = async (call: CommandCall, span: Span): Promise<either.Either<Outcome, Recorded>> => {
+const simulated = async (call: CommandCall, span: Span): Promise<either.Either<CliOutcome, Recorded>> => {
   const settings = simSettings(call)
   if (either.isLeft(settings)) return settings
   const seed = settings.right.seed!
@@ -54,7 +54,7 @@ const simulated = async (call: CommandCall, span: Span): Promise<either.Either<O
   return either.right({ run, title, isFailed: violation !== null })
 }
 
-const read = async (file: string, span: Span): Promise<either.Either<Outcome, Recorded>> => {
+const read = async (file: string, span: Span): Promise<either.Either<CliOutcome, Recorded>> => {
   const text = await readText(file)
   if (either.isLeft(text)) return either.left(refused('Unreadable', text.left))
   const lines = fromNdjson(text.right)
@@ -72,7 +72,7 @@ const read = async (file: string, span: Span): Promise<either.Either<Outcome, Re
     : either.left(refused('SeveralClocks', `${file}: ${why}`))
 }
 
-const pictureOf = ({ run, title, isFailed }: Recorded, isOpen: boolean): Outcome => {
+const pictureOf = ({ run, title, isFailed }: Recorded, isOpen: boolean): CliOutcome => {
   const { span, messages } = run
   const { fromMs, untilMs } = span
   if (untilMs <= fromMs) return refused('NothingThere', `The run ends at ${untilMs} ms: choose an earlier --from.`)

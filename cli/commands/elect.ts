@@ -6,7 +6,7 @@ import { holding, whileHeld } from '../client/whileHeld.js'
 import { itemDetails, keyLine, valueOf, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
-import { done, type Outcome, usage } from '../outcome.js'
+import { done, type CliOutcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 
 /** `rxraft elect NAME VALUE` and `rxraft elect NAME --listen`. */
@@ -35,7 +35,7 @@ export const elect: Command = async (call) => {
   })
 }
 
-const listen = async (client: Client, name: string, limit: number, { io, json }: CommandCall): Promise<Outcome> => {
+const listen = async (client: Client, name: string, limit: number, { io, json }: CommandCall): Promise<CliOutcome> => {
   let changes = 0
   for await (const leader of iterate(client.leaderOf(name).pipe(takeUntil(io.interrupt$)))) {
     await print(io.stdout, json ? jsonOf(leader) : lineOf(leader))

@@ -4,7 +4,7 @@ import { selectedBy } from '../client/rangeFlags.js'
 import { itemDetails, keyLine, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { CommandCall, Command } from '../command.js'
-import { type Details, done, type Outcome, refused } from '../outcome.js'
+import { type Details, done, type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import type { Client } from '../../streams/kv.js'
 import { itemOf } from '../../streams/products/kv/client/items.js'
@@ -31,18 +31,18 @@ export const get: Command = async (call) => {
 
 const how = ({ revision, consistency }: Listing) => ({ ...(revision !== null && { revision }), ...(consistency && { consistency }) })
 
-const getOne = async (client: Client, listing: Listing, { args: [key = ''], io }: CommandCall): Promise<Outcome> => {
+const getOne = async (client: Client, listing: Listing, { args: [key = ''], io }: CommandCall): Promise<CliOutcome> => {
   const item = await client.get(key, how(listing))
   if (item === null) return refused('NotFound', `There is no key ${JSON.stringify(key)}.`, { key })
   return done(itemDetails(item), io.stdout.isTTY ? `${Buffer.from(item.value).toString().replaceAll('\r\n', '\n')}\n` : item.value)
 }
 
-const countAll = async (client: Client, listing: Listing): Promise<Outcome> => {
+const countAll = async (client: Client, listing: Listing): Promise<CliOutcome> => {
   const { revision: seen, count = 0 } = await client.range(listing.prefix, { countOnly: true, ...how(listing) })
   return done({ revision: seen, count }, `${count}\n`)
 }
 
-const list = async (client: Client, listing: Listing, { json, io }: CommandCall): Promise<Outcome> => {
+const list = async (client: Client, listing: Listing, { json, io }: CommandCall): Promise<CliOutcome> => {
   const items: Details[] = []
   let last: { readonly revision: number | null; readonly more: boolean } = { revision: listing.revision, more: false }
   for await (const page of pagesOf(client, listing)) {

@@ -7,12 +7,12 @@ import { wholeOption } from '../client/values.js'
 import { endpointsOf } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Collected, fromServers, inDirectories, type Part } from '../incident/rings.js'
-import { type Election, electionsIn, failuresIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
+import { type Election, electionsIn, failuresIn, type TimelineRun, sentencesOf, slownessIn } from '../incident/timeline.js'
 import { summarize, type IncidentSummary } from '../incident/summary.js'
 import { linesOf, stepsWithin, type Window, type WindowStep } from '../incident/window.js'
 import { isForReplicas } from '../replicas/choice.js'
 import { listed } from '../view/directory.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, type CliOutcome, refused, usage } from '../outcome.js'
 
 /** How much is shown around an election. */
 const aroundMs = 1_000
@@ -101,7 +101,7 @@ const shownOf = ({ parts, summary, elections, window, isChecked }: Asked) => {
 const nothingThen = ({ from, until }: Window): string =>
   `No server recorded steps from ${new Date(from).toISOString()} to ${new Date(until).toISOString()}. A server whose disk was full records nothing for a minute. Choose another time with --at.`
 
-const noSteps = ({ missing, parts }: Collected): Outcome =>
+const noSteps = ({ missing, parts }: Collected): CliOutcome =>
   refused(
     'NoSteps',
     parts.length > 0
@@ -113,7 +113,7 @@ const noSteps = ({ missing, parts }: Collected): Outcome =>
   )
 
 /** The time around `--at`, otherwise around the last election, otherwise the end. */
-const windowIn = (call: CommandCall, { runs }: IncidentSummary, elections: ReadonlyArray<Election>): either.Either<Outcome, Window> => {
+const windowIn = (call: CommandCall, { runs }: IncidentSummary, elections: ReadonlyArray<Election>): either.Either<CliOutcome, Window> => {
   const spanMs = wholeOption(call, 'spanMs', 10_000)
   if (either.isLeft(spanMs)) return spanMs
   const end = Math.max(...runs.map(({ until }) => until))
@@ -143,7 +143,7 @@ const violationsIn = (steps: ReadonlyArray<WindowStep>): ReadonlyArray<Violation
 }
 
 /** For each process, the time in which the steps of all its groups are here. */
-const coveredBy = (runs: ReadonlyArray<Run>): ReadonlyArray<string> => {
+const coveredBy = (runs: ReadonlyArray<TimelineRun>): ReadonlyArray<string> => {
   const moment = (at: number): string => new Date(at).toISOString().slice(0, 19).replace('T', ' ')
   return [...new Set(runs.map(({ run }) => run))].map((run) => {
     const groups = runs.filter((one) => one.run === run)

@@ -6,7 +6,7 @@ import { readIdentity } from '../../streams/storage/disk/identity.js'
 import type { Command, CommandCall } from '../command.js'
 import { expected, refusedBy } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, type CliOutcome, refused, usage } from '../outcome.js'
 import { clusterNameOf, configurationOf } from '../server/directories.js'
 import { directoryOf, membershipOf, unnamed } from '../server/member.js'
 import { setAsideUnfinished } from '../server/unfinished.js'
@@ -34,7 +34,7 @@ export const init: Command = async (call) => {
 }
 
 /** The outcome if the directory holds a server. Null if it is to be made. */
-const alreadyThere = async ({ id, cluster, data }: Settings): Promise<Outcome | null> => {
+const alreadyThere = async ({ id, cluster, data }: Settings): Promise<CliOutcome | null> => {
   if (id === undefined) return unnamed
   const directory = directoryOf(id, data)
   try {

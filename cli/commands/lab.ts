@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { resolve } from 'node:path'
 import { lastValueFrom, takeUntil, tap } from 'rxjs'
 import type { Command, CommandCall } from '../command.js'
-import { done, interrupted, type Outcome, refused } from '../outcome.js'
+import { done, interrupted, type CliOutcome, refused } from '../outcome.js'
 import type { Report } from '../lab/inWorker.js'
 import { judge } from '../lab/judge.js'
 import { commandFor, labSettings, type LabSettings } from '../lab/options.js'
@@ -32,7 +32,7 @@ export const lab: Command = async (call) => {
   }
 }
 
-type Way = (settings: LabSettings, files: Parameters<typeof judge>[1], call: CommandCall) => Promise<Outcome>
+type Way = (settings: LabSettings, files: Parameters<typeof judge>[1], call: CommandCall) => Promise<CliOutcome>
 
 const secondsSince = (startMs: number): number => Math.round(performance.now() - startMs) / 1_000
 

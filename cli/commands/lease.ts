@@ -9,11 +9,11 @@ import { execute } from '../client/execute.js'
 import { deletedLine, leaseIn, wholeIn } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
-import { done, interrupted, type Outcome, usage } from '../outcome.js'
+import { done, interrupted, type CliOutcome, usage } from '../outcome.js'
 import { count } from '../view/format.js'
 import { printable } from '../../streams/base/text/printable.js'
 
-type Action = (client: Client, id: LeaseId, call: CommandCall) => Promise<Outcome>
+type Action = (client: Client, id: LeaseId, call: CommandCall) => Promise<CliOutcome>
 
 /** `rxraft lease grant TTL-MS`, and what is done with the lease afterwards. */
 export const lease: Command = async (call) => {
@@ -34,7 +34,7 @@ export const lease: Command = async (call) => {
   return either.isLeft(id) ? id.left : withClient(settings, (client) => action(client, id.right, call))
 }
 
-const grant = async (client: Client, ttlMs: number): Promise<Outcome> => {
+const grant = async (client: Client, ttlMs: number): Promise<CliOutcome> => {
   const { id } = await execute(client, { _tag: 'GrantLease', id: leaseId(randomId(Math.random)), ttlMs }, 'LeaseGranted')
   return done({ lease: id, ttlMs }, `${id}\n`)
 }

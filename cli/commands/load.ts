@@ -5,12 +5,12 @@ import { exit } from 'node:process'
 import { lastValueFrom, tap } from 'rxjs'
 import { type Client, ClientError } from '../../streams/kv.js'
 import { unreadable } from '../../streams/base/text/file.js'
-import { type Progress, ProgressReporter } from '../client/progress.js'
+import { type CliProgress, ProgressReporter } from '../client/progress.js'
 import { type LineFormat, Reading } from '../client/reading.js'
 import { wholeOption } from '../client/values.js'
 import { endpointsOf, outcomeOf, withClient } from '../client/withClient.js'
 import type { CommandCall, Command } from '../command.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { count, counted } from '../view/format.js'
 
 /** Long enough for a put that has to wait for several elections. */
@@ -23,7 +23,7 @@ const keys: LineFormat = { maxBytes: 4_096, entryIn: ({ number, text }) => ({ ke
 export const load: Command = (call) => loadLines(call, keys)
 
 /** Puts the entries of a file. */
-export const loadLines = async (call: CommandCall, format: LineFormat): Promise<Outcome> => {
+export const loadLines = async (call: CommandCall, format: LineFormat): Promise<CliOutcome> => {
   const {
     args: [file = ''],
     settings,
@@ -36,7 +36,7 @@ export const loadLines = async (call: CommandCall, format: LineFormat): Promise<
   return withClient({ timeoutMs: defaultTimeoutMs, ...settings }, (client) => loadFrom(reading.right, client, inFlight.right, call))
 }
 
-const open = async (file: string, format: LineFormat): Promise<either.Either<Outcome, Reading>> => {
+const open = async (file: string, format: LineFormat): Promise<either.Either<CliOutcome, Reading>> => {
   try {
     const found = await stat(file)
     if (found.isDirectory()) return either.left(refused('Unreadable', `${file} is a directory: name a file.`))
@@ -46,11 +46,11 @@ const open = async (file: string, format: LineFormat): Promise<either.Either<Out
   }
 }
 
-const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, { io, settings }: CommandCall): Promise<Outcome> => {
+const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, { io, settings }: CommandCall): Promise<CliOutcome> => {
   const reporter = new ProgressReporter(io.stderr)
   const beganAt = performance.now()
   let reached = { done: 0, retries: 0 }
-  const progress = (): Progress => ({ ...reached, part: reading.part(reached.done), elapsedMs: performance.now() - beganAt })
+  const progress = (): CliProgress => ({ ...reached, part: reading.part(reached.done), elapsedMs: performance.now() - beganAt })
   const interrupts = io.interrupt$.subscribe(() => {
     if (reading.cut !== null) exit(130)
     reading.stop()
@@ -79,14 +79,14 @@ const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, {
   }
 }
 
-const metrics = ({ done: keys, retries, elapsedMs }: Progress) => ({
+const metrics = ({ done: keys, retries, elapsedMs }: CliProgress) => ({
   keys,
   seconds: Math.round(elapsedMs) / 1_000,
   perSecond: Math.round((keys * 1_000) / Math.max(1, elapsedMs)),
   retries,
 })
 
-const summary = (progress: Progress): Outcome => {
+const summary = (progress: CliProgress): CliOutcome => {
   const details = metrics(progress)
   const { keys, seconds, perSecond, retries } = details
   const repeated = retries === 0 ? '' : `; ${count(retries)} attempts were repeated, and each key was put once`

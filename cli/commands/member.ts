@@ -5,7 +5,7 @@ import type { Command, CommandCall } from '../command.js'
 import { asMember, peerNotation, readPeer } from '../config/peer.js'
 import { NodeId } from '../../src/raft/ids.js'
 import type { Membership, MovedServer } from '../../streams/server/contract/membershipRequest.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 const actions = ['list', 'add', 'promote', 'demote', 'remove', 'readmit', 'move'] as const
 type Action = (typeof actions)[number]
@@ -16,7 +16,7 @@ interface Kind {
   /** Reads a server with its addresses. Left: what is wrong with it. */
   readonly read: (text: string) => either.Either<string, MovedServer>
   readonly list: Command
-  readonly change: (call: CommandCall, change: Membership) => Promise<Outcome>
+  readonly change: (call: CommandCall, change: Membership) => Promise<CliOutcome>
 }
 
 /** `rxraft member list`, and changes of the members (§6). */
@@ -49,7 +49,7 @@ const changeOf = (
   action: Exclude<Action, 'list'>,
   servers: ReadonlyArray<string>,
   learner: boolean,
-): either.Either<Outcome, Membership> => {
+): either.Either<CliOutcome, Membership> => {
   if (action === 'readmit') return readmission(kind, servers, learner)
   if (action !== 'add' && action !== 'move') return naming(action, servers)
   const peers = peersIn(kind, action, servers)
@@ -61,15 +61,15 @@ const peersIn = (
   kind: Kind,
   action: 'add' | 'move',
   servers: ReadonlyArray<string>,
-): either.Either<Outcome, ReadonlyArray<MovedServer>> => {
-  const wrong = (why: string): Outcome => usage('Usage', `member ${action} takes servers as ${kind.notation}${why}`)
-  const read = (text: string): either.Either<Outcome, MovedServer> =>
+): either.Either<CliOutcome, ReadonlyArray<MovedServer>> => {
+  const wrong = (why: string): CliOutcome => usage('Usage', `member ${action} takes servers as ${kind.notation}${why}`)
+  const read = (text: string): either.Either<CliOutcome, MovedServer> =>
     either.mapLeft((why: string) => wrong(`, not ${JSON.stringify(text)}: ${why}`))(kind.read(text))
   return servers.length === 0 ? either.left(wrong('')) : either.traverseArray(read)(servers)
 }
 
 /** The name stays, and the data directory is a new one: the leader learns which from the first answer. */
-const readmission = (kind: Kind, servers: ReadonlyArray<string>, learner: boolean): either.Either<Outcome, Membership> => {
+const readmission = (kind: Kind, servers: ReadonlyArray<string>, learner: boolean): either.Either<CliOutcome, Membership> => {
   const [server = '', ...others] = servers
   const moved = either.getOrElseW(() => null)(kind.read(server))
   if (others.length > 0 || (moved === null && !NodeId.is(server)))
@@ -79,7 +79,7 @@ const readmission = (kind: Kind, servers: ReadonlyArray<string>, learner: boolea
   )
 }
 
-const naming = (action: 'promote' | 'demote' | 'remove', servers: ReadonlyArray<string>): either.Either<Outcome, Membership> => {
+const naming = (action: 'promote' | 'demote' | 'remove', servers: ReadonlyArray<string>): either.Either<CliOutcome, Membership> => {
   const unfit = servers.find((name) => !NodeId.is(name))
   if (unfit !== undefined) return either.left(usage('Usage', `member ${action} takes names, not ${JSON.stringify(unfit)}`))
   return servers.length === 0

@@ -22,7 +22,7 @@ import type { Command } from '../command.js'
 import { type CommandError, firstSentence, refusedAtDirectory, refusedBy } from '../commandError.js'
 import { addressesOf, inUrl, type Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { clusterOf } from '../server/clusterOf.js'
 import { count } from '../view/format.js'
 import { directoryDetails, directoryText, listed, votersIn } from '../view/directory.js'
@@ -106,7 +106,7 @@ const stopThem = ({ clusterId }: Holdings, running: ReadonlyArray<string>): stri
   'machine that cannot reach the cluster (docs/lost-data.md#two-histories). Nothing was done.'
 
 /** A store on the disk that cannot be read, while the log beside it can. */
-const damagedStore = (from: string, damage: CommandError, isInLog: boolean): Outcome => {
+const damagedStore = (from: string, damage: CommandError, isInLog: boolean): CliOutcome => {
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
   const next = isInLog
     ? `The log has all of it: run \`rxraft repair ${from}\`, and then this command again.`

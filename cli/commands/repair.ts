@@ -20,7 +20,7 @@ import { changeMembers } from '../client/members.js'
 import { checkingStore } from '../client/progress.js'
 import type { Command, CommandCall } from '../command.js'
 import { type CommandError, expected, firstSentence, refusedAtDirectory, refusedBy } from '../commandError.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { setAsideReplica } from '../server/damagedReplica.js'
 import { setAside } from '../server/setAside.js'
@@ -62,7 +62,7 @@ export const repair: Command = async (call) => {
 }
 
 /** The log is whole, but nothing says which founding it belongs to. */
-const withoutFounding = async (call: CommandCall, directory: string, holdings: Holdings, damage: CommandError): Promise<Outcome> => {
+const withoutFounding = async (call: CommandCall, directory: string, holdings: Holdings, damage: CommandError): Promise<CliOutcome> => {
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
   if (votersIn(holdings).some((id) => id !== holdings.id)) return replaceDirectory(call, directory, holdings, damage)
   const advice = `Nothing was changed. ${holdings.id} is the only voter, and its log is whole: \`rxraft recover ${directory} NEW-DIR\` keeps all data.`
@@ -102,7 +102,7 @@ const replaceReplicas = async (
   directory: string,
   owner: Identity,
   damaged: ReadonlyArray<DamagedGroup>,
-): Promise<Outcome> => {
+): Promise<CliOutcome> => {
   const other = damaged.find(({ damage }) => damage._tag !== 'Corrupt')
   if (other !== undefined) return refusedAtDirectory(other.damage)
   const { json, io, settings } = call
@@ -136,7 +136,7 @@ const repairState = async (
   identity: Identity,
   { group, directory: state, isInLog }: StateBesideLog,
   damage: CommandError,
-): Promise<Outcome> => {
+): Promise<CliOutcome> => {
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
   if (!isInLog)
     return existsSync(groupsDirectory(directory))
@@ -165,7 +165,7 @@ const replaceDirectory = async (
   directory: string,
   { id, clusterId, incarnation: former }: Identity,
   damage: CommandError,
-): Promise<Outcome> => {
+): Promise<CliOutcome> => {
   const record = await recordOf(directory)
   let kept: string
   try {

@@ -23,7 +23,7 @@ import { type Scratch, withScratch } from '../client/scratch.js'
 import type { Command, CommandCall } from '../command.js'
 import { refusedBy } from '../commandError.js'
 import type { Peer } from '../config/peer.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { clusterNameOf, configurationOf } from '../server/directories.js'
 import { membershipOf } from '../server/member.js'
 import { restoreReplicaBackup } from '../server/replicaBackup.js'
@@ -33,7 +33,7 @@ import { listed } from '../view/directory.js'
 /** `rxraft restore FILE`: the data directory of a server whose cluster begins with a backup. */
 export const restore: Command = (call) => withScratch(call.io, (scratch) => restoreWith(call, scratch))
 
-const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch: Scratch): Promise<Outcome> => {
+const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch: Scratch): Promise<CliOutcome> => {
   const file = await openBackup(name, scratch)
   if (either.isRight(file) && isReplicaBackup(file.right)) return restoreReplicaBackup(name, file.right, settings)
   const membership = membershipOf(settings)

@@ -3,15 +3,15 @@ import { Roles } from '../../streams/products/kv/json/userAnswers.js'
 import { unknownAction } from '../client/actions.js'
 import { changeAuth, permissionText, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { printable } from '../../streams/base/text/printable.js'
 
-type Action = (call: CommandCall, role: string, rest: ReadonlyArray<string>) => Promise<Outcome>
+type Action = (call: CommandCall, role: string, rest: ReadonlyArray<string>) => Promise<CliOutcome>
 
 /**
  * The range that arguments name: a key, with `--prefix` all keys that begin so, or the keys from one to before another.
  */
-const rangeIn = ({ options }: CommandCall, [start, end, ...others]: ReadonlyArray<string>): either.Either<Outcome, object> => {
+const rangeIn = ({ options }: CommandCall, [start, end, ...others]: ReadonlyArray<string>): either.Either<CliOutcome, object> => {
   const isPrefix = options['prefix'] === true
   if (start === undefined || others.length > 0 || (isPrefix && end !== undefined))
     return either.left(usage('Usage', 'give a key, or KEY --prefix, or the first key and the one after the last'))

@@ -14,7 +14,7 @@ import { Waits } from '../client/waits.js'
 import { decoded } from '../client/memberLines.js'
 import { asMember, peer, peerNotation } from '../config/peer.js'
 import type { Command, CommandCall } from '../command.js'
-import { done, type Outcome, usage } from '../outcome.js'
+import { done, type CliOutcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { columns } from '../view/columns.js'
 import { printable } from '../../streams/base/text/printable.js'
@@ -38,7 +38,7 @@ export const shards: Command = (call) => {
   return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, action, asked.right).then(unlessUnsharded)
 }
 
-const unlessUnsharded = (outcome: Outcome): Outcome =>
+const unlessUnsharded = (outcome: CliOutcome): CliOutcome =>
   outcome._tag === 'Refused' && outcome.reason === 'NoSuchPath'
     ? { ...outcome, message: 'This store has no shards. Start each of its servers again with --shards PREFIX (docs/kv/shards.md).' }
     : outcome
@@ -74,7 +74,7 @@ const joining = (name: string): either.Either<string, unknown> => {
   return isMachineName(name) ? either.right({ join: name }) : either.left(`${needs.join}, not ${JSON.stringify(name)}`)
 }
 
-const look = ({ settings }: CommandCall): Promise<Outcome> => {
+const look = ({ settings }: CommandCall): Promise<CliOutcome> => {
   const request = { method: 'GET', path, headers: {}, body: new Uint8Array(0), shownBy: null }
   return asking(settings, request, settings.timeoutMs ?? lookMs, async (body) => {
     const seen = decoded(Shards, await text(body))
@@ -98,7 +98,7 @@ const table = ({ machines, groups }: Shards): string => {
   ])
 }
 
-const act = async ({ settings, json, io }: CommandCall, action: Action, asked: unknown): Promise<Outcome> => {
+const act = async ({ settings, json, io }: CommandCall, action: Action, asked: unknown): Promise<CliOutcome> => {
   const headers = { 'content-type': 'application/json' }
   const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(asked)), shownBy }
   const waits = new Waits()
@@ -120,7 +120,7 @@ const Step = t.union([
 ])
 
 /** An empty line is a keep-alive. A step that only a newer release knows is reported as its line. */
-const follow = async (body: Readable, report: (step: ShardStep | string) => Promise<void>): Promise<Outcome> => {
+const follow = async (body: Readable, report: (step: ShardStep | string) => Promise<void>): Promise<CliOutcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const step = decoded(t.UnknownRecord, line)

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Command } from '../command.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { emptyLedger, type Ledger, openLedger } from '../sim/ledger.js'
 import { many } from '../sim/many.js'
 import { one } from '../sim/one.js'
@@ -31,7 +31,7 @@ export const sim: Command = async (call) => {
 }
 
 /** With `--until`: the outcome that the ledger already has. More hours do not cancel a violation in it. */
-const alreadyKnown = ({ until, hours, ledger: file }: SimSettings, ledger: Ledger): Outcome | null => {
+const alreadyKnown = ({ until, hours, ledger: file }: SimSettings, ledger: Ledger): CliOutcome | null => {
   if (!until) return null
   const { violation } = ledger
   if (violation !== null)

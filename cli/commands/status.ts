@@ -5,7 +5,7 @@ import { shardsStatus, type ShardsStatus, shardsTables, withoutLeaders } from '.
 import { ask, type Asked, statusTable, withoutLeader } from '../client/status.js'
 import { endpointsOf } from '../client/withClient.js'
 import type { Command } from '../command.js'
-import { type Details, done, type Json, type Outcome, refused } from '../outcome.js'
+import { type Details, done, type Json, type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 
 /** The refusals that depend on who asks. */
@@ -48,7 +48,7 @@ export const status: Command = async ({ settings, json, io }) => {
 }
 
 /** `leader` is that of group 0. */
-const outcomeOf = (asked: ReadonlyArray<Asked>, sharded: ShardsStatus): Outcome => {
+const outcomeOf = (asked: ReadonlyArray<Asked>, sharded: ShardsStatus): CliOutcome => {
   const { groups, mapLeader, failures } = sharded
   const details: Details = {
     leader: groups[0]!.leader,

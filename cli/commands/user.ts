@@ -4,17 +4,17 @@ import { newPassword } from '../client/password.js'
 import { Users } from '../../streams/products/kv/json/userAnswers.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { printable } from '../../streams/base/text/printable.js'
 
 interface Action {
   /** The names that it takes after its own. */
   readonly takes: ReadonlyArray<string>
-  readonly run: (call: CommandCall, name: string, role: string) => Promise<Outcome>
+  readonly run: (call: CommandCall, name: string, role: string) => Promise<CliOutcome>
 }
 
 /** Asks for a new password, and then for the change. */
-const withPassword = async (call: CommandCall, name: string, type: string, message: string): Promise<Outcome> => {
+const withPassword = async (call: CommandCall, name: string, type: string, message: string): Promise<CliOutcome> => {
   const password = await newPassword(call.io, name)
   return either.isLeft(password) ? password.left : changeAuth(call, { type, name, password: password.right }, message)
 }

@@ -14,7 +14,7 @@ import { checkingStore } from '../client/progress.js'
 import type { Command } from '../command.js'
 import { refusedAtDirectory, refusedBy } from '../commandError.js'
 import type { Io } from '../io.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { count } from '../view/format.js'
 import { groupText, directoryDetails, directoryText } from '../view/directory.js'
 
@@ -27,7 +27,7 @@ export const verify: Command = async ({ args: [path = ''], io }) => {
   return isFile ? withScratch(io, (scratch) => verifyBackup(path, scratch)) : verifyDirectory(path, io)
 }
 
-const verifyDirectory = async (path: string, io: Io): Promise<Outcome> => {
+const verifyDirectory = async (path: string, io: Io): Promise<CliOutcome> => {
   try {
     const notices: string[] = []
     const storage = diskStorage(path, { notify: ({ message }) => notices.push(message) })
@@ -55,7 +55,7 @@ const stateText = ({ group, found }: StateBesideLog): ReadonlyArray<string> => {
   ]
 }
 
-const verifyBackup = async (path: string, scratch: Scratch): Promise<Outcome> => {
+const verifyBackup = async (path: string, scratch: Scratch): Promise<CliOutcome> => {
   const file = await openBackup(path, scratch)
   if (either.isLeft(file)) return file.left
   if (isReplicaBackup(file.right)) return verifyReplicaBackup(path, file.right)

@@ -22,7 +22,7 @@ import { isUnspecified, listenHost } from '../../streams/base/net/interfaces.js'
 import { printable } from '../../streams/base/text/printable.js'
 import type { Command, CommandCall } from '../command.js'
 import { refusedBy } from '../commandError.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { reasonOf } from '../replicas/ask.js'
 import { type Cluster, clusterIn, withCluster } from '../replicas/cluster.js'
@@ -66,7 +66,7 @@ const clusterNow = async (call: CommandCall, { latest, answered }: Knowledge): P
   return found?._tag === 'Right' ? found.right : latest.cluster
 }
 
-const serve = async (call: CommandCall, options: DashboardOptions, first: Survey): Promise<Outcome> => {
+const serve = async (call: CommandCall, options: DashboardOptions, first: Survey): Promise<CliOutcome> => {
   const { io } = call
   const { host, port, archive, showsPayloads } = options
   const log = (line: string): void => void io.stderr.write(`${timeWithZone(Date.now())} ${printable(line)}\n`)

@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import { defer, filter, finalize, first, forkJoin, from, map, type Observable, of, race, repeat, switchMap, tap, timeout } from 'rxjs'
 import { isSameAddress } from '../../src/raft/state/address.js'
 import { decoded } from '../client/memberLines.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { askOne, notUnderstood } from '../replicas/ask.js'
 import type { Cluster } from '../replicas/cluster.js'
 import { Line } from '../replicas/follow.js'
@@ -50,7 +50,7 @@ const lastErrorsInTime = (cluster: Cluster, replica: Asked): Observable<Readonly
 /** Reads only the first line of a replica's commands. A replica that does not answer has no errors. */
 const lastErrorsOf = async (cluster: Cluster, replica: Asked): Promise<ReadonlyArray<string>> => {
   let lastErrors: ReadonlyArray<string> = []
-  const onOutput = (piece: Buffer): Promise<Outcome> => {
+  const onOutput = (piece: Buffer): Promise<CliOutcome> => {
     const line = decoded(Line, piece.toString().split('\n', 1).join())
     if (line !== null && 'after' in line) lastErrors = line.lastErrors ?? []
     return Promise.resolve(done())
@@ -73,7 +73,7 @@ const silenceOf = (replica: Asked, survey$: Observable<Survey>): Observable<stri
 const followOne = (feed: Feed, cluster: Cluster, replica: Asked): Observable<string> =>
   defer(() => {
     const leaving = new AbortController()
-    const onOutput = (piece: Buffer): Promise<Outcome | null> => {
+    const onOutput = (piece: Buffer): Promise<CliOutcome | null> => {
       for (const text of piece.toString().slice(0, -1).split('\n')) {
         const line = decoded(Line, text)
         if (line === null) return Promise.resolve(notUnderstood)

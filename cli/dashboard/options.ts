@@ -6,7 +6,7 @@ import { readText } from '../../streams/base/text/file.js'
 import { isBucket, sinkAt } from '../archive/place.js'
 import { textOption, wholeOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { secretIn } from '../server/secret.js'
 
 export interface DashboardOptions {
@@ -19,10 +19,10 @@ export interface DashboardOptions {
   readonly archive: { readonly place: string; readonly history: string | undefined } | null
 }
 
-const mistake = (message: string): either.Either<Outcome, never> => either.left(usage('Usage', message))
+const mistake = (message: string): either.Either<CliOutcome, never> => either.left(usage('Usage', message))
 
 /** Only flags open the dashboard to a network, because `RXRAFT_LISTEN` may be meant for a key/value server. */
-export const optionsIn = async (call: CommandCall): Promise<either.Either<Outcome, DashboardOptions>> => {
+export const optionsIn = async (call: CommandCall): Promise<either.Either<CliOutcome, DashboardOptions>> => {
   const { options, settings, io } = call
   const port = wholeOption(call, 'port', 7300, { min: 0, max: 65_535 })
   if (either.isLeft(port)) return port
@@ -51,7 +51,7 @@ export const optionsIn = async (call: CommandCall): Promise<either.Either<Outcom
   })
 }
 
-const tokenIn = async (file: string, { settings, io }: CommandCall): Promise<either.Either<Outcome, string>> => {
+const tokenIn = async (file: string, { settings, io }: CommandCall): Promise<either.Either<CliOutcome, string>> => {
   const text = await readText(file)
   if (either.isLeft(text)) return mistake(text.left)
   const token = text.right.trim()

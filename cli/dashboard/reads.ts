@@ -1,7 +1,7 @@
 import { type HttpAnswer, json, problem, soon } from '../../streams/base/http/answer.js'
 import type { Part, Path, Rows } from '../../streams/replica/admin/dashboard.js'
-import { type Range, type RequestOf, Shown } from '../../streams/replica/admin/protocol.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { type AdminRange, type RequestOf, Shown } from '../../streams/replica/admin/protocol.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { askOne } from '../replicas/ask.js'
 import type { Cluster } from '../replicas/cluster.js'
 import { valuesIn } from '../replicas/range.js'
@@ -16,7 +16,7 @@ const maxWaitingReads = 32
 const readMs = 10_000
 
 /** The rows that a page asks for. Without an index, `search` is the beginning of their keys. Throws `InvalidOption`. */
-export const rangeIn = (query: URLSearchParams): Range => {
+export const rangeIn = (query: URLSearchParams): AdminRange => {
   if (!query.has('rows')) return {}
   const { by = '', search = '', after } = Object.fromEntries(query)
   const page = { limit: rowsPerPage, reverse: query.has('reverse'), ...(after !== undefined && { after }) }
@@ -25,7 +25,7 @@ export const rangeIn = (query: URLSearchParams): Range => {
   return { ...page, ...(search !== '' && { from: [search] }), ...(above !== '' && { to: [above] }) }
 }
 
-export type Read = (path: Path, range: Range, signal: AbortSignal) => Promise<HttpAnswer>
+export type Read = (path: Path, range: AdminRange, signal: AbortSignal) => Promise<HttpAnswer>
 
 /** Reads the state for one page at a time, because a replica admits only a few callers. */
 export const createReader = (survey: () => Survey): Read => {
@@ -41,7 +41,7 @@ export const createReader = (survey: () => Survey): Read => {
 }
 
 /** If no leader confirms a read, the replica with the latest state answers alone. */
-const readAnywhere = async (survey: Survey, path: Path, range: Range, signal: AbortSignal): Promise<HttpAnswer> => {
+const readAnywhere = async (survey: Survey, path: Path, range: AdminRange, signal: AbortSignal): Promise<HttpAnswer> => {
   const appliedBy = ({ status }: Asked): number => status?.lastApplied ?? 0
   const answering = survey.members.filter(({ status }) => status !== null).sort((a, b) => appliedBy(b) - appliedBy(a))
   const attempts = [
@@ -63,7 +63,7 @@ const noState = 'These replicas show no state. That needs a store, or a scanMach
 const readAt = async (cluster: Cluster, replica: Asked, request: RequestOf<'State'>, signal: AbortSignal): Promise<HttpAnswer> => {
   const rows: Rows['rows'][number][] = []
   let value = ''
-  const onOutput = (piece: Buffer): Promise<Outcome | null> => {
+  const onOutput = (piece: Buffer): Promise<CliOutcome | null> => {
     const text = piece.toString()
     if (text.endsWith('\n')) rows.push(...text.slice(0, -1).split('\n').map(rowIn))
     else value += text

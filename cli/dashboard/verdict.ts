@@ -1,5 +1,5 @@
 import { meaningOf, ranks } from '../../src/raft/conditions.js'
-import type { Figures, Verdict } from '../../streams/replica/admin/dashboard.js'
+import type { Figures, HealthVerdict } from '../../streams/replica/admin/dashboard.js'
 import type { Status } from '../../streams/replica/admin/protocol.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
 import { causeNotes, consequenceNotes } from '../replicas/conditionNotes.js'
@@ -13,7 +13,7 @@ const nearlyFull = 0.8
 const overdueMs = 60_000
 
 /** Judges the application together with its cluster, because a cluster can be well while every command fails. */
-export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): Verdict => {
+export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): HealthVerdict => {
   const answers = newestFirst(members)
   const ofMembers = [...twoClusters(answers), ...copyNotes(answers), ...new Set(members.flatMap(troublesOf)), ...unlocatedNotes(members)]
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
@@ -49,7 +49,7 @@ const summaryOf = (witness: Status, answers: ReadonlyArray<Status>, voters: Read
   return `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
 }
 
-const unavailable = (findings: ReadonlyArray<string>): Verdict => ({
+const unavailable = (findings: ReadonlyArray<string>): HealthVerdict => ({
   health: 'Unavailable',
   summary: 'The cluster takes no commands.',
   findings: [...new Set(findings)],

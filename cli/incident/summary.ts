@@ -6,7 +6,7 @@ import { type Fact, factsIn } from './facts.js'
 import { followsOn } from './pauses.js'
 import type { Part } from './rings.js'
 import { factOf, withoutEffectsOfStalls } from './stalls.js'
-import type { Happened, Run } from './timeline.js'
+import type { Happened, TimelineRun } from './timeline.js'
 
 /** A server that runs makes a step at least at each heartbeat and each election timeout. */
 const gapMs = 250
@@ -14,7 +14,7 @@ const gapMs = 250
 /** What all recorded steps say. */
 export interface IncidentSummary {
   readonly happened: ReadonlyArray<Happened>
-  readonly runs: ReadonlyArray<Run>
+  readonly runs: ReadonlyArray<TimelineRun>
   /** For each process, what must be added to its time to get the common one. */
   readonly offsets: ReadonlyMap<string, number>
   readonly warnings: ReadonlyArray<string>

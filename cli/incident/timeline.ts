@@ -12,7 +12,7 @@ export interface Happened {
 }
 
 /** When a server made steps: from its first recorded step to its last. */
-export interface Run {
+export interface TimelineRun {
   /** Its process. */
   readonly run: string
   readonly id: string
@@ -46,7 +46,7 @@ const ms = (n: number): string => `${Math.round(n).toLocaleString('en')} ms`
 const time = (at: number): string => new Date(at).toISOString().slice(11, 23)
 
 /** Why a server heard nothing of its leader. */
-const causeOf = (leader: string, at: number, silentMs: number, happened: ReadonlyArray<Happened>, runs: ReadonlyArray<Run>): string => {
+const causeOf = (leader: string, at: number, silentMs: number, happened: ReadonlyArray<Happened>, runs: ReadonlyArray<TimelineRun>): string => {
   const heardAt = at - silentMs
   const of = runs.filter(({ id }) => id === leader)
   const run = of.findLast(({ from, until }) => from <= heardAt + 50 && until >= heardAt - missingMs)
@@ -70,13 +70,13 @@ const causeOf = (leader: string, at: number, silentMs: number, happened: Readonl
 interface Scene {
   readonly group: number
   readonly happened: ReadonlyArray<Happened>
-  readonly runs: ReadonlyArray<Run>
+  readonly runs: ReadonlyArray<TimelineRun>
   /** Names the group in a sentence, if there are several. */
   readonly inGroup: string
 }
 
 /** The elections of all groups with their causes, in plain words. */
-export const electionsIn = (happened: ReadonlyArray<Happened>, runs: ReadonlyArray<Run>): ReadonlyArray<Election> => {
+export const electionsIn = (happened: ReadonlyArray<Happened>, runs: ReadonlyArray<TimelineRun>): ReadonlyArray<Election> => {
   const groups = [...new Set(runs.map(({ group }) => group))]
   return groups
     .flatMap((group) => {

@@ -2,7 +2,7 @@ import type { ObservableInput, SchedulerLike } from 'rxjs'
 import { type LabNetwork, labNetwork, type MemoryPersister, memoryPersister, type PeerEnd } from '../../streams/lab.js'
 import { checkedReply, loggedEnds } from './ends.js'
 import { all, type Script, Task } from './script.js'
-import type { Call } from './transcript.js'
+import type { LabCall } from './transcript.js'
 import { LabFailure, type Setting } from './subject.js'
 
 /** A server that runs. */
@@ -167,7 +167,7 @@ export abstract class Cluster<Server extends Running> {
   }
 
   /** Calls the code that is judged. */
-  protected calling<A>(call: Call, i: number, act: () => A): A {
+  protected calling<A>(call: LabCall, i: number, act: () => A): A {
     return this.setting.transcript.during(call, i, act)
   }
 

@@ -1,13 +1,13 @@
 import { Worker } from 'node:worker_threads'
 import { Observable } from 'rxjs'
 import { behaviours } from './behaviours.js'
-import type { Order, Run, WorkerMessage } from './order.js'
+import type { Order, LabRun, WorkerMessage } from './order.js'
 import { type LabResult, reasonOf } from './run.js'
 import { Transcript } from './transcript.js'
 import { Unusable } from './unusable.js'
 
 /** The result of a run, and its transcript. Only a failed run has one, unless all were asked for. */
-export interface Report extends Run {
+export interface Report extends LabRun {
   readonly result: LabResult
   readonly transcript: ReadonlyArray<string>
 }

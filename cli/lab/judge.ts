@@ -2,10 +2,10 @@ import { from, mergeMap, type Observable } from 'rxjs'
 import { inWorker, type Report } from './inWorker.js'
 import { isOurs, type SubjectFiles } from './load.js'
 import type { LabSettings } from './options.js'
-import type { Run } from './order.js'
+import type { LabRun } from './order.js'
 
 /** Deals the runs out, one to each batch in turn. */
-const batches = (runs: ReadonlyArray<Run>, count: number): ReadonlyArray<ReadonlyArray<Run>> =>
+const batches = (runs: ReadonlyArray<LabRun>, count: number): ReadonlyArray<ReadonlyArray<LabRun>> =>
   Array.from({ length: Math.min(count, runs.length) }, (_, batch) => runs.filter((_run, i) => i % count === batch))
 
 /**

@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { either } from 'fp-ts'
 import { flagOf, wholeOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import type { Behaviour } from './behaviour.js'
 import { kvBehaviours } from './kv/behaviours.js'
 import { raftBehaviours } from './raft/behaviours.js'
@@ -34,7 +34,7 @@ const textOption = ({ options }: CommandCall, name: string): string | null => {
 }
 
 /** The behaviours with these names, or of these parts of the lab: `BasicAgree,3C`. */
-const named = (known: ReadonlyArray<Behaviour>, names: string | null): either.Either<Outcome, ReadonlyArray<Behaviour>> => {
+const named = (known: ReadonlyArray<Behaviour>, names: string | null): either.Either<CliOutcome, ReadonlyArray<Behaviour>> => {
   if (names === null) return either.right(known)
   const asked = names.split(',').map((name) => name.trim().toLowerCase())
   const means = (name: string, { name: full, part }: Behaviour): boolean => name === full.toLowerCase() || name === part.toLowerCase()
@@ -46,7 +46,7 @@ const named = (known: ReadonlyArray<Behaviour>, names: string | null): either.Ei
 
 const maxSeed = 999_999_999_999_999
 
-export const labSettings = (call: CommandCall): either.Either<Outcome, LabSettings> => {
+export const labSettings = (call: CommandCall): either.Either<CliOutcome, LabSettings> => {
   const { options } = call
   const isReal = options['real'] === true
   const [kv, shards] = (['kv', 'shards'] as const).map((name) => (options[name] === undefined ? null : { file: textOption(call, name) }))
@@ -61,7 +61,7 @@ export const labSettings = (call: CommandCall): either.Either<Outcome, LabSettin
   for (const option of [behaviours, seed, seeds, deadline, jobs]) if (either.isLeft(option)) return option
   if (options['transcript'] === true && options['seeds'] !== undefined)
     return either.left(usage('Usage', `${flagOf('transcript')} tells one run of each behaviour: leave out --seeds`))
-  const valueOf = <A>(option: either.Either<Outcome, A>): A => (option as either.Right<A>).right
+  const valueOf = <A>(option: either.Either<CliOutcome, A>): A => (option as either.Right<A>).right
   return either.right({
     behaviours: valueOf(behaviours),
     make: textOption(call, 'make'),

@@ -2,7 +2,7 @@ import type { LabResult } from './run.js'
 import type { SubjectFiles } from './load.js'
 
 /** One behaviour with one seed. */
-export interface Run {
+export interface LabRun {
   readonly name: string
   readonly seed: number
 }
@@ -10,7 +10,7 @@ export interface Run {
 /** What a worker is to do. */
 export interface Order {
   /** One after the other. */
-  readonly runs: ReadonlyArray<Run>
+  readonly runs: ReadonlyArray<LabRun>
   readonly files: SubjectFiles
   readonly isReal: boolean
   /** True: the transcripts are kept, also of runs that pass, and have every request and reply. */

@@ -11,7 +11,7 @@ const calls = [
   'startShardCtrler',
   'startShardKv',
 ] as const
-export type Call = (typeof calls)[number]
+export type LabCall = (typeof calls)[number]
 
 const headerBytes = 16
 const [beatsAt, lengthAt, callAt, serverAt] = [0, 1, 2, 3] as const
@@ -58,7 +58,7 @@ export class Transcript {
   }
 
   /** Calls the code that is judged. Should it never return, `inFlight` says what was called. */
-  during<A>(call: Call, server: number, act: () => A): A {
+  during<A>(call: LabCall, server: number, act: () => A): A {
     const { numbers } = this
     const [before, of] = [numbers[callAt]!, numbers[serverAt]!]
     numbers[callAt] = calls.indexOf(call)

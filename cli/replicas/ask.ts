@@ -7,7 +7,7 @@ import { decodedFrame } from '../../streams/replica/admin/frames.js'
 import { adminFrame, Ending, isChange, maxRequestBytes, type Request, type Welcome } from '../../streams/replica/admin/protocol.js'
 import { frameType } from '../../streams/network/tcp/frame.js'
 import type { ReplicaAddress } from '../config/peer.js'
-import { type Details, type Failure, type Outcome, refused, unknown, usage } from '../outcome.js'
+import { type Details, type CliFailure, type CliOutcome, refused, unknown, usage } from '../outcome.js'
 import { counted, size } from '../view/format.js'
 import type { Cluster } from './cluster.js'
 import { connect, type Connection, type KeptConnection } from './connection.js'
@@ -27,9 +27,9 @@ export interface Question<A> {
   readonly timeoutMs: number | null
   readonly onWelcome?: (welcome: Welcome) => void
   /** Takes each piece of output. The replica waits meanwhile. An outcome ends the request. */
-  readonly onOutput?: (piece: Buffer) => Promise<Outcome | null>
+  readonly onOutput?: (piece: Buffer) => Promise<CliOutcome | null>
   readonly result: t.Type<A, unknown>
-  readonly onResult: (result: A) => Outcome | Promise<Outcome>
+  readonly onResult: (result: A) => CliOutcome | Promise<CliOutcome>
   /** Ends the request, as if the connection broke. */
   readonly signal?: AbortSignal
   /** The sentence about a replica that has no answer to this request. With it, the next replica is asked. */
@@ -39,7 +39,7 @@ export interface Question<A> {
 }
 
 /** Asks one replica after another, and the leader that they name. A request that one has taken is never sent again. */
-export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<Outcome> => {
+export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<CliOutcome> => {
   const { length } = adminFrame(question.request)
   if (length > maxRequestBytes)
     return usage('Usage', `This request has ${counted(length, 'byte')}, and the limit is ${size(maxRequestBytes)}: split it.`)
@@ -71,14 +71,14 @@ type Passed = Elsewhere & { readonly replica: ReplicaAddress }
 export const reasonOf = (failures: ReadonlyArray<{ readonly reason: string }>): string =>
   (failures.find(({ reason }) => reason === 'NoLeader') ?? failures.find(({ reason }) => reason !== 'Unavailable'))?.reason ?? 'Unavailable'
 
-const nowhere = (passed: ReadonlyArray<Passed>, busyNote: string | null): Failure<'Refused'> => {
+const nowhere = (passed: ReadonlyArray<Passed>, busyNote: string | null): CliFailure<'Refused'> => {
   const lines = passed.map(({ replica, message }) => `${addressText(replica.address)}: ${message}`)
   const notes = busyNote === null || lines.some((line) => line.endsWith(busyNote)) ? [] : [busyNote]
   return refused(reasonOf(passed), ['No replica takes the request, and nothing was done.', ...lines, ...notes].join('\n'))
 }
 
 /** Asks one replica, and never another one instead. */
-export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, question: Question<A>): Promise<Outcome | Elsewhere> => {
+export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, question: Question<A>): Promise<CliOutcome | Elsewhere> => {
   const open = question.kept?.take(replica) ?? null
   const connection = open === null ? await connect(cluster, replica) : either.right(open)
   if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
@@ -101,7 +101,7 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
 
 class Timeout extends Error {}
 
-const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>, patience: Patience): Promise<Outcome | Elsewhere> => {
+const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>, patience: Patience): Promise<CliOutcome | Elsewhere> => {
   for (;;) {
     const silence = setTimeout(() => socket.destroy(new Timeout(`it was silent for ${silenceMs} ms`)), silenceMs)
     const frame = await frames.next().then(
@@ -121,7 +121,7 @@ const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>
   }
 }
 
-const brokenOff = (request: Request, error: Error | null, busyNote: string | null): Outcome => {
+const brokenOff = (request: Request, error: Error | null, busyNote: string | null): CliOutcome => {
   const [reason, cause] = error instanceof Timeout ? ['Timeout', error.message] : ['Disconnected', 'the connection has ended']
   const message = `The answer of the replica is not complete: ${cause}.`
   const busy = error instanceof Timeout && busyNote !== null ? ` ${busyNote}` : ''
@@ -137,7 +137,7 @@ const brokenOff = (request: Request, error: Error | null, busyNote: string | nul
 
 export const notUnderstood = refused('NotUnderstood', 'The answer is not understood: use the command of the release that the replica runs.')
 
-export const outcomeOf = <A>(ending: Ending, { result, onResult }: Question<A>): Outcome | Promise<Outcome> => {
+export const outcomeOf = <A>(ending: Ending, { result, onResult }: Question<A>): CliOutcome | Promise<CliOutcome> => {
   if (ending._tag === 'Done') return result.is(ending.result) ? onResult(ending.result) : notUnderstood
   if (ending._tag === 'Unknown') return unknown(ending.reason, ending.message)
   return refused(ending.reason, ending.message, ending._tag === 'Refused' ? (ending.details as Details) : {})

@@ -3,7 +3,7 @@ import { maxBackupBytes, tooLarge } from '../../streams/replica/backup/format.js
 import { inMemory } from '../../streams/storage/disk/largeBytes.js'
 import { backupCommand, backupMs } from '../client/savingBackup.js'
 import { refusedBy } from '../commandError.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
 import { ask, type Question } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
@@ -17,8 +17,8 @@ export const backup = backupCommand((call, name, use) => {
     pieces.push(piece)
     return (bytes += piece.length) > maxBackupBytes ? Promise.reject(tooLarge()) : Promise.resolve(null)
   }
-  const take = (cluster: Cluster): Promise<Outcome> => {
-    const onResult = async (): Promise<Outcome> => {
+  const take = (cluster: Cluster): Promise<CliOutcome> => {
+    const onResult = async (): Promise<CliOutcome> => {
       const outcome = await use(checkReplicaBackup(name, inMemory(Buffer.concat(pieces.splice(0)))))
       // The backup is good without this report.
       if (outcome._tag === 'Done') await ask(cluster, saved)

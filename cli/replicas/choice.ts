@@ -1,6 +1,6 @@
 import type { CommandCall } from '../command.js'
 import { flagOf } from '../client/values.js'
-import { type Failure, usage } from '../outcome.js'
+import { type CliFailure, usage } from '../outcome.js'
 import { ofReplicas } from '../specs/settings.js'
 
 /** The settings that say where key/value servers are. */
@@ -13,7 +13,7 @@ const ofServers = [...serverAddresses, 'group', 'user', 'passwordFile', 'token',
  * True if a command that knows both is to ask replicas, and false for key/value servers. A flag decides before the
  * environment and the file. It never guesses, because a change at the wrong cluster does harm.
  */
-export const isForReplicas = ({ options, settings }: CommandCall): boolean | Failure<'Usage'> => {
+export const isForReplicas = ({ options, settings }: CommandCall): boolean | CliFailure<'Usage'> => {
   const isFlagGiven = (name: string): boolean => options[name] !== undefined
   const replicaFlag = ofReplicas.find(isFlagGiven)
   const serverFlag = ofServers.find(isFlagGiven)
@@ -29,11 +29,11 @@ export const isForReplicas = ({ options, settings }: CommandCall): boolean | Fai
   return true
 }
 
-const flagsOfBoth = (replicaFlag: string, serverFlag: string): Failure<'Usage'> =>
+const flagsOfBoth = (replicaFlag: string, serverFlag: string): CliFailure<'Usage'> =>
   usage(
     'Usage',
     `${flagOf(replicaFlag)} is for replicas of \`openStore\` and \`openRaft\`, and ${flagOf(serverFlag)} for \`rxraft serve\`. Name replicas with --replicas.`,
   )
 
-const settingsOfBoth = (serverSetting: string): Failure<'Usage'> =>
+const settingsOfBoth = (serverSetting: string): CliFailure<'Usage'> =>
   usage('Configuration', `Both replicas and ${serverSetting} are set: choose with --replicas or --endpoints.`)

@@ -7,7 +7,7 @@ import { frameOf, frameType } from '../../streams/network/tcp/frame.js'
 import { readClose } from '../../streams/network/tcp/refusal.js'
 import { plainSockets } from '../../streams/network/tcp/sockets.js'
 import type { ReplicaAddress } from '../config/peer.js'
-import { type Failure, refused } from '../outcome.js'
+import { type CliFailure, refused } from '../outcome.js'
 import type { Cluster } from './cluster.js'
 
 /** A piece of output has whole rows, and a row may be large. */
@@ -55,7 +55,7 @@ export class KeptConnection {
 }
 
 /** Calls a replica, and checks who answers. Left: why it takes no request. */
-export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promise<either.Either<Failure<'Refused'>, Connection>> => {
+export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promise<either.Either<CliFailure<'Refused'>, Connection>> => {
   const { sockets, patience } = cluster
   const socket = sockets.connect(replica.address).on('error', () => undefined)
   const connection = { socket, frames: framesOf(socket, maxFrameBytes) }
@@ -91,9 +91,9 @@ const greet = async (
   cluster: Cluster,
   { id }: ReplicaAddress,
   { socket, frames }: Omit<Connection, 'welcome'>,
-): Promise<Welcome | Failure<'Refused'>> => {
+): Promise<Welcome | CliFailure<'Refused'>> => {
   const { sockets, name } = cluster
-  const unproven = (peer: typeof id): Failure<'Refused'> | null => {
+  const unproven = (peer: typeof id): CliFailure<'Refused'> | null => {
     const rejection = sockets.rejection(socket, peer)
     return rejection === null ? null : refused('Denied', `It is not trusted, since ${rejection.reason}`)
   }
@@ -113,7 +113,7 @@ const greet = async (
 
 const otherRelease = refused('NotUnderstood', 'It runs another release of rxraft: use the `rxraft` command of that release.')
 
-const hungUp = ({ sockets }: Cluster): Failure<'Refused'> => {
+const hungUp = ({ sockets }: Cluster): CliFailure<'Refused'> => {
   const cause =
     sockets === plainSockets
       ? 'It needs its secret (RXRAFT_SECRET or --secret-file) or a certificate (--ca, --cert and --key)'
@@ -121,7 +121,7 @@ const hungUp = ({ sockets }: Cluster): Failure<'Refused'> => {
   return refused('Denied', `${cause}. Or this is not the port in the \`peers\` of a replica.`)
 }
 
-const closed = ({ sockets }: Cluster, { payload }: Frame): Failure<'Refused'> => {
+const closed = ({ sockets }: Cluster, { payload }: Frame): CliFailure<'Refused'> => {
   const code = readClose(payload)
   if (code === 'limit') return refused('Overloaded', 'It takes no more commands at a time: end one, or try later.')
   if (code === 'timeout') return refused('Unavailable', 'It was too busy to answer: try again.')

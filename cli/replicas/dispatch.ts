@@ -7,7 +7,7 @@ import { linesOf, UnfitLine } from '../client/lineReader.js'
 import { textOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import type { Io } from '../io.js'
-import { type Details, done, type Outcome, refused, usage } from '../outcome.js'
+import { type Details, done, type CliOutcome, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { count, counted } from '../view/format.js'
 import { ask } from './ask.js'
@@ -40,13 +40,13 @@ export const dispatch: Command = async (call) => {
   })
 }
 
-type Send = (payload: string | null) => Promise<Outcome>
+type Send = (payload: string | null) => Promise<CliOutcome>
 
 /**
  * One command after another. It goes on after one that is declined, so that a file can be sent again. A signal lets
  * the command in flight end, so that the count is exact. A second one has its usual effect.
  */
-const sendLines = async (io: Io, send: Send): Promise<Outcome> => {
+const sendLines = async (io: Io, send: Send): Promise<CliOutcome> => {
   const counts = { reduced: 0, declined: 0 }
   const summary = (): string => `${counted(counts.reduced, 'command')} reduced, ${count(counts.declined)} declined.`
   /** The first line that has no outcome. */
@@ -79,7 +79,7 @@ const sendLines = async (io: Io, send: Send): Promise<Outcome> => {
   return counts.declined === 0 ? done(counts, `${summary()}\n`) : refused('Declined', summary(), counts)
 }
 
-const onResult = (reduced: t.TypeOf<typeof Reduced>): Outcome => {
+const onResult = (reduced: t.TypeOf<typeof Reduced>): CliOutcome => {
   const answer = reduced.answer === undefined ? '' : `${JSON.stringify(reduced.answer, null, 2)}\n`
   return done(reduced as Details, `reduced in entry ${reduced.index}\n${answer}`)
 }

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { decoded } from '../client/memberLines.js'
 import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
-import { done, type Outcome } from '../outcome.js'
+import { done, type CliOutcome } from '../outcome.js'
 import { print } from '../print.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { ask, notUnderstood, retryMs } from './ask.js'
@@ -36,8 +36,8 @@ export const follow: Command = async (call) => {
     if (after > shown) await print(io.stdout, `${gapOf(shown + 1, after, json)}\n`)
     await print(io.stderr, `rxraft: following the commands after entry ${after}\n`)
   }
-  const onResult = (): Outcome => done({ commands })
-  const onOutput = async (piece: Buffer): Promise<Outcome | null> => {
+  const onResult = (): CliOutcome => done({ commands })
+  const onOutput = async (piece: Buffer): Promise<CliOutcome | null> => {
     for (const text of piece.toString().slice(0, -1).split('\n')) {
       const line = decoded(Line, text)
       if (line === null) return notUnderstood
@@ -54,7 +54,7 @@ export const follow: Command = async (call) => {
   const listening = io.interrupt$.subscribe(() => interrupting.abort())
   const request = { _tag: 'Follow', prefix: args[0] ?? '', withPatches: options['patches'] === true } as const
   const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal, unsupported }
-  const failingOver = async (cluster: Cluster): Promise<Outcome> => {
+  const failingOver = async (cluster: Cluster): Promise<CliOutcome> => {
     for (let tries = 1; ; tries++) {
       const outcome = await ask(cluster, question)
       if (signal.aborted || starts < tries || !hasLostReplica(outcome, cluster)) return outcome
@@ -69,7 +69,7 @@ export const follow: Command = async (call) => {
 const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine`.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
-const hasLostReplica = (outcome: Outcome, { patience }: Cluster): boolean =>
+const hasLostReplica = (outcome: CliOutcome, { patience }: Cluster): boolean =>
   outcome._tag === 'Refused' &&
   (outcome.reason === 'Timeout' ? patience.givenMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
 

@@ -3,7 +3,7 @@ import { Chance } from '../../src/raft/autopilot/permission.js'
 import { printable } from '../../streams/base/text/printable.js'
 import type { Command, CommandCall } from '../command.js'
 import { peerAddressOf } from '../config/peer.js'
-import { done, type Outcome, refused, unknown } from '../outcome.js'
+import { done, type CliOutcome, refused, unknown } from '../outcome.js'
 import { ask, retryMs } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
 
@@ -14,7 +14,7 @@ const foundingMs = 20_000
 export const found: Command = (call) => withCluster(atPortsOfServers(call), untilFounded)
 
 /** Asks until a replica has data. A founder closes its port for a moment when it founds, and may only be starting. */
-const untilFounded = async (cluster: Cluster): Promise<Outcome> => {
+const untilFounded = async (cluster: Cluster): Promise<CliOutcome> => {
   const deadline = performance.now() + (cluster.patience.givenMs ?? foundingMs)
   const permitted = new Set<string | null>()
   /** True once a request had no answer. It may have founded the cluster. */
@@ -41,7 +41,7 @@ const begun = 'The founding has begun, and has no leader yet. Check that all fou
 
 const mayBeNew = 'The cluster exists now. A founder did not answer in time, so this command may have founded it: look at its data.'
 
-const outcomeOf = ({ clusterId, through }: Extract<Chance, { readonly _tag: 'Exists' }>, isNew: boolean): Outcome =>
+const outcomeOf = ({ clusterId, through }: Extract<Chance, { readonly _tag: 'Exists' }>, isNew: boolean): CliOutcome =>
   done(
     { isNew, clusterId },
     isNew

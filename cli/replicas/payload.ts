@@ -4,12 +4,12 @@ import { textIn } from '../../streams/base/text/file.js'
 import { valueOf } from '../client/values.js'
 import type { Io } from '../io.js'
 import { jsonIn } from '../json.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 const name = 'The payload'
 
 /** The argument, or for `-` the text on stdin. */
-export const payloadIn = async (argument: string, io: Io): Promise<either.Either<Outcome, string>> => {
+export const payloadIn = async (argument: string, io: Io): Promise<either.Either<CliOutcome, string>> => {
   const bytes = await valueOf(argument, io, 'split the payload over several commands')
   return either.isLeft(bytes) ? bytes : either.mapLeft((why: string) => usage('Usage', why))(textIn(name, bytes.right))
 }

@@ -2,11 +2,11 @@ import { either } from 'fp-ts'
 import { visit } from 'jsonc-parser'
 import { type IndexValue, isIndexValue } from '../../src/values/rows/order.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import type { Range } from '../../streams/replica/admin/protocol.js'
+import type { AdminRange } from '../../streams/replica/admin/protocol.js'
 import { textOption, wholeOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
 import { jsonIn } from '../json.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { isRounded } from './payload.js'
 
 const exclusive = [
@@ -19,7 +19,7 @@ const exclusive = [
 ]
 
 /** The rows that the flags of `rxraft state` ask for. Throws `InvalidOption`. */
-export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
+export const rangeIn = (call: CommandCall): either.Either<CliOutcome, AdminRange> => {
   const { options } = call
   const clash = exclusive.map((names) => names.filter((name) => options[name] !== undefined)).find(({ length }) => length > 1)
   if (clash !== undefined) return either.left(usage('Usage', `give only one of --${clash.join(' and --')}`))
@@ -29,7 +29,7 @@ export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
     ?.split(',')
     .map((field) => field.trim())
   if (by === undefined && options['is'] !== undefined) return either.left(usage('Usage', '--is goes with --by: --by owner --is ann'))
-  const boundOf = (name: string): Range['is'] => {
+  const boundOf = (name: string): AdminRange['is'] => {
     const text = textOption(call, name)
     if (text === null) return undefined
     return by === undefined ? [text] : valuesIn(`--${name}`, text)

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { type Range, type RequestOf, Shown } from '../../streams/replica/admin/protocol.js'
+import { type AdminRange, type RequestOf, Shown } from '../../streams/replica/admin/protocol.js'
 import { showState } from '../../streams/replica/admin/showState.js'
 import { contentsIn } from '../../streams/replica/backup/format.js'
 import { openBackup } from '../client/backupFile.js'
@@ -46,7 +46,7 @@ const encodedNote = 'rxraft: this is the state as its codec has encoded it, whic
 
 const tooLarge: CommandError = { _tag: 'ValueTooLarge', message: `This value has more than ${size(maxValueBytes)}: name a part of it.` }
 
-const printing = (call: CommandCall, range: Range): Required<Pick<Question<Shown>, 'onOutput' | 'onResult'>> => {
+const printing = (call: CommandCall, range: AdminRange): Required<Pick<Question<Shown>, 'onOutput' | 'onResult'>> => {
   const { json, io } = call
   const value: string[] = []
   let bytes = 0

@@ -5,7 +5,7 @@ import type { ReplicaOptions } from '../../streams/replica/options.js'
 import { clusterFile, groupsDirectory } from '../../streams/storage/disk/layout.js'
 import { type Peer, peerNotation } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 import { directoryOf, type Membership, membershipOf } from './member.js'
 
 /** The options of a server that bootstraps, joins and heals by itself (docs/replicas.md). */
@@ -17,7 +17,7 @@ export interface AutopilotSetup extends Pick<ReplicaOptions, 'address' | 'mayFou
 /**
  * The place of the server in its cluster, and its autopilot if it has one. Left: a sentence that says what is wrong.
  */
-export const placeOf = (settings: Settings): either.Either<Outcome, Membership & { readonly autopilot?: AutopilotSetup }> => {
+export const placeOf = (settings: Settings): either.Either<CliOutcome, Membership & { readonly autopilot?: AutopilotSetup }> => {
   const { id, peers, address, mayFound, heal } = settings
   if (id === undefined || peers === undefined) return membershipOf(settings)
   const directory = directoryOf(id, settings.data)
@@ -39,7 +39,7 @@ export const placeOf = (settings: Settings): either.Either<Outcome, Membership &
   return either.right({ self, peers, directory, autopilot })
 }
 
-const wrong = (message: string): either.Either<Outcome, never> => either.left(usage('Configuration', message))
+const wrong = (message: string): either.Either<CliOutcome, never> => either.left(usage('Configuration', message))
 
 /** A further server takes the ports of the founders, and finds its host by itself. Null if their ports differ. */
 const likeFounders = (id: Peer['id'], peers: ReadonlyArray<Peer>): Peer | null => {

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { CompactionPolicy } from '../../streams/products/kv/server/housekeeping.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 
@@ -23,7 +23,7 @@ const everyMsFor = (keepMs: number): number =>
 const maxKeepMs = 1e13
 
 /** How much history the settings keep; null: all, until a client compacts. As in etcd, a retention of 0s is off. */
-export const compactionOf = (settings: Settings): either.Either<Outcome, CompactionPolicy | null> => {
+export const compactionOf = (settings: Settings): either.Either<CliOutcome, CompactionPolicy | null> => {
   const { autoCompactionMode: mode = 'periodic', autoCompactionRetention: retention = '0', historyRevisions, historyMs = 0 } = settings
   const retentionMs = Math.min(Math.ceil(durationOf(retention)), maxKeepMs)
   if (mode === 'revision' && retentionMs > 0 && !/^\d+$/.test(retention))

@@ -3,7 +3,7 @@ import { isLoopback } from '../../streams/base/net/interfaces.js'
 import type { HttpCredentials } from '../../streams/base/http/credentials.js'
 import type { Credentials } from '../../streams/base/tls/credentials.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 /** The names of the files for TLS; null where it is not asked for. */
 export interface TlsFiles {
@@ -14,7 +14,7 @@ export interface TlsFiles {
 /**
  * What `serve` needs for TLS. A secret protects the port for servers only. Left: a sentence that says what is missing.
  */
-export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false): either.Either<Outcome, TlsFiles> =>
+export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false): either.Either<CliOutcome, TlsFiles> =>
   F.pipe(
     either.Do,
     either.bind('peerTls', () => peerFilesOf(settings)),
@@ -34,7 +34,7 @@ export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false):
 const isDecided = ({ clientCa, users, storeUsers, openClients, insecure }: Settings): boolean =>
   (clientCa ?? users) !== undefined || [storeUsers, openClients, insecure].includes(true)
 
-const openToAll = (host: string): Outcome =>
+const openToAll = (host: string): CliOutcome =>
   usage(
     'Insecure',
     `Other machines can connect to ${host}, and clients need no proof, so anybody could read and write. Give --client-ca FILE or ` +
@@ -42,7 +42,7 @@ const openToAll = (host: string): Outcome =>
   )
 
 /** Other machines can reach the ports. */
-const checkExposed = (files: TlsFiles, host: string, hasSecret: boolean): either.Either<Outcome, TlsFiles> => {
+const checkExposed = (files: TlsFiles, host: string, hasSecret: boolean): either.Either<CliOutcome, TlsFiles> => {
   const open = [
     ...(files.peerTls === null && !hasSecret ? ['other servers (--peer-ca, --peer-cert, --peer-key)'] : []),
     ...(files.clientTls === null ? ['clients (--cert, --key)'] : []),
@@ -58,7 +58,7 @@ const checkExposed = (files: TlsFiles, host: string, hasSecret: boolean): either
   )
 }
 
-const peerFilesOf = ({ peerCa: ca, peerCert: cert, peerKey: key }: Settings): either.Either<Outcome, Credentials | null> => {
+const peerFilesOf = ({ peerCa: ca, peerCert: cert, peerKey: key }: Settings): either.Either<CliOutcome, Credentials | null> => {
   if (ca !== undefined && cert !== undefined && key !== undefined) return either.right({ ca, cert, key })
   if (ca === undefined && cert === undefined && key === undefined) return either.right(null)
   return either.left(
@@ -69,7 +69,7 @@ const peerFilesOf = ({ peerCa: ca, peerCert: cert, peerKey: key }: Settings): ei
   )
 }
 
-const clientFilesOf = ({ cert, key, clientCa, peerCa, ca = peerCa }: Settings): either.Either<Outcome, HttpCredentials | null> => {
+const clientFilesOf = ({ cert, key, clientCa, peerCa, ca = peerCa }: Settings): either.Either<CliOutcome, HttpCredentials | null> => {
   if (cert !== undefined && key !== undefined)
     return either.right({ cert, key, ...(ca !== undefined && { ca }), ...(clientCa !== undefined && { clientCa }) })
   if (cert === undefined && key === undefined && clientCa === undefined) return either.right(null)

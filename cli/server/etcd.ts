@@ -4,7 +4,7 @@ import type { EtcdListening } from '../../streams/products/kv/etcd/kvEtcd.js'
 import type * as etcdEntry from '../../streams/etcd.js'
 import type { KvEtcdOptions } from '../../streams/products/kv/etcd/options.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, refused } from '../outcome.js'
+import { type CliOutcome, refused } from '../outcome.js'
 import type { KvService } from './service.js'
 
 /** What needs a package that may not be installed. */
@@ -51,7 +51,7 @@ export const loadEtcd = async (): Promise<Etcd | null> => {
 }
 
 /** The ports that `serve` is asked for, if any. Left: a sentence that says why there can be none. */
-export const etcdPortsIn = async (settings: Settings): Promise<either.Either<Outcome, EtcdPorts | undefined>> => {
+export const etcdPortsIn = async (settings: Settings): Promise<either.Either<CliOutcome, EtcdPorts | undefined>> => {
   const { etcdPort, etcdShards = [] } = settings
   const ports = [...(etcdPort === undefined ? [] : [{ prefix: '', port: etcdPort }]), ...etcdShards]
   if (ports.length === 0) return either.right(undefined)

@@ -17,7 +17,7 @@ import {
   timer,
 } from 'rxjs'
 import type { Io } from '../io.js'
-import { done, type Outcome, refused } from '../outcome.js'
+import { done, type CliOutcome, refused } from '../outcome.js'
 import { refusedBy, expected } from '../commandError.js'
 import type { LogFormat } from '../view/logLine.js'
 import { show } from '../view/show.js'
@@ -43,7 +43,7 @@ const stopWithinMs = 10_000
  * Runs servers in this process and shows their events, until the user stops them or the last one has failed. The first
  * interrupt stops them in good order, the second at once.
  */
-export const host = async ({ title, hint, hasKeys = false, setups, json, log, io }: Hosting): Promise<Outcome> => {
+export const host = async ({ title, hint, hasKeys = false, setups, json, log, io }: Hosting): Promise<CliOutcome> => {
   const lifetime = new Subscription()
   const interrupted$ = new ReplaySubject<null>(1)
   let interrupts = 0

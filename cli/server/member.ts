@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 /** A single server: its name, its cluster, and its data directory. */
 export interface Membership {
@@ -11,7 +11,7 @@ export interface Membership {
 }
 
 /** The facts that `init` and `serve` need. Left: a sentence that says what is missing. */
-export const membershipOf = ({ id, peers, data }: Settings): either.Either<Outcome, Membership> => {
+export const membershipOf = ({ id, peers, data }: Settings): either.Either<CliOutcome, Membership> => {
   if (id === undefined) return either.left(unnamed)
   if (peers === undefined)
     return missing('Who is in the cluster? Say --peers n1=HOST:PEER-PORT/HTTP-PORT,n2=…, RXRAFT_PEERS or "peers" in rxraft.config.json.')
@@ -23,6 +23,6 @@ export const membershipOf = ({ id, peers, data }: Settings): either.Either<Outco
 
 export const directoryOf = (id: string, data: string | undefined): string => data ?? `./data/${id}`
 
-const missing = (message: string): either.Either<Outcome, never> => either.left(usage('Configuration', message))
+const missing = (message: string): either.Either<CliOutcome, never> => either.left(usage('Configuration', message))
 
 export const unnamed = usage('Configuration', 'Which server is this? Say --id NAME, RXRAFT_ID or "id" in rxraft.config.json.')

@@ -3,19 +3,19 @@ import { restoreFrom } from '../../streams/replica/backup/restore.js'
 import { inPieces, type LargeBytes } from '../../streams/storage/disk/largeBytes.js'
 import type { Checked } from '../client/savingBackup.js'
 import type { Settings } from '../config/settings.js'
-import { type Details, done, type Outcome, refused } from '../outcome.js'
+import { type Details, done, type CliOutcome, refused } from '../outcome.js'
 import { count, timeWithZone } from '../view/format.js'
 import { directoryOf, unnamed } from './member.js'
 
 /* `verify` and `restore` for the backup of `openStore` or `openRaft`. */
 
-export const verifyReplicaBackup = (name: string, file: LargeBytes): Promise<Outcome> =>
+export const verifyReplicaBackup = (name: string, file: LargeBytes): Promise<CliOutcome> =>
   refusing(name, () => {
     const summary = summaryIn(file)
     return done(detailsOf(summary), `${described(name, summary)} Its checksum is right.\n`)
   })
 
-export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data }: Settings): Promise<Outcome> =>
+export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data }: Settings): Promise<CliOutcome> =>
   refusing(name, async () => {
     if (id === undefined) return unnamed
     const directory = directoryOf(id, data)
@@ -60,7 +60,7 @@ const continues = ({ history, index }: BackupSummary, file: LargeBytes): boolean
 }
 
 /** Turns a `BackupError` into a refusal that names the file. */
-export const refusing = async (name: string, work: () => Outcome | Promise<Outcome>): Promise<Outcome> => {
+export const refusing = async (name: string, work: () => CliOutcome | Promise<CliOutcome>): Promise<CliOutcome> => {
   try {
     return await work()
   } catch (error) {

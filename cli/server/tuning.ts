@@ -4,7 +4,7 @@ import type { KvServerOptions } from '../../streams/products/kv/server/kvServer.
 import type { Tuning } from '../../streams/server/options/options.js'
 import type { ShardedServerOptions } from '../../streams/products/kv/shards/options.js'
 import type { Settings } from '../config/settings.js'
-import type { Outcome } from '../outcome.js'
+import type { CliOutcome } from '../outcome.js'
 import { compactionOf } from './compaction.js'
 
 /** The options of a server that can be set. */
@@ -13,7 +13,7 @@ export type ServerTuning = Partial<Tuning> &
   Pick<ShardedServerOptions, 'lostAfterMs'>
 
 /** The options of a server from the settings, and the interval at which its view is updated. */
-export const tuningOf = (settings: Settings): either.Either<Outcome, ServerTuning> =>
+export const tuningOf = (settings: Settings): either.Either<CliOutcome, ServerTuning> =>
   either.map((compaction: CompactionPolicy | null): ServerTuning => ({ ...tuned(settings), compaction }))(compactionOf(settings))
 
 const tuned = ({

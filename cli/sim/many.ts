@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { filter, lastValueFrom, map, scan, takeUntil, takeWhile, tap } from 'rxjs'
 import type { Io } from '../io.js'
-import { type Outcome, refused } from '../outcome.js'
+import { type CliOutcome, refused } from '../outcome.js'
 import { count, counted } from '../view/format.js'
 import { commitHere, firstSeedOf, type Ledger, type LedgerLine, writeLedger } from './ledger.js'
 import { commandFor, passed, violated } from './one.js'
@@ -14,7 +14,7 @@ import { runOptionsOf } from './run.js'
 import { add, metricsOf, hoursOf, linearizableOf, nothing, speedOf, type Tally, withoutEffect } from './tally.js'
 
 /** Runs as many seeds as asked for, on all cores. It ends at the first violation. */
-export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promise<Outcome> => {
+export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promise<CliOutcome> => {
   const { hours, maxMinutes, maxSeeds, maxOperations, until, twice } = settings
   const first = firstSeedOf(settings, ledger)
   const hoursBefore = until ? ledger.hours : 0
@@ -82,7 +82,7 @@ const lineOf = (settings: SimSettings, firstSeed: number, nextSeed: number, tall
   }
 }
 
-const cutShort = ({ ledger }: SimSettings, tally: Tally): Outcome =>
+const cutShort = ({ ledger }: SimSettings, tally: Tally): CliOutcome =>
   refused(
     'Interrupted',
     `Interrupted after ${hoursOf(tally).toFixed(2)} hours of ${counted(tally.seeds, 'cluster')}: no violation so far.${ledger === null || tally.seeds === 0 ? '' : ` ${ledger} has them.`}`,
@@ -106,7 +106,7 @@ const sameTwice = (): ((run: RunReport) => RunReport | null) => {
   }
 }
 
-const outcomeOf = (settings: SimSettings, tally: Tally): Outcome => {
+const outcomeOf = (settings: SimSettings, tally: Tally): CliOutcome => {
   const metrics = metricsOf(tally)
   const [violation] = tally.violations
   if (violation !== undefined) return violated(settings, violation, metrics)

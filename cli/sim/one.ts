@@ -1,5 +1,5 @@
 import type { CommandCall } from '../command.js'
-import { type Details, done, type Outcome, refused, unknown } from '../outcome.js'
+import { type Details, done, type CliOutcome, refused, unknown } from '../outcome.js'
 import { count } from '../view/format.js'
 import type { SimSettings } from './options.js'
 import type { RunReport } from './report.js'
@@ -14,7 +14,7 @@ export const commandFor = ({ forMs, servers, operationsPerSecond, clients, disk,
 }
 
 /** A violation as an outcome, with the command that repeats it. */
-export const violated = (settings: SimSettings, { seed, violation }: RunReport, details = {}): Outcome =>
+export const violated = (settings: SimSettings, { seed, violation }: RunReport, details = {}): CliOutcome =>
   refused(
     'Violation',
     `Seed ${seed}, at ${violation!.at} ms: ${violation!.name}\n${violation!.message}\nrepeat it: ${commandFor(settings, seed)} --explain`,
@@ -25,7 +25,7 @@ export const violated = (settings: SimSettings, { seed, violation }: RunReport, 
  * The outcome of runs without a violation. If the search gave up on some operations, that is neither a violation nor a
  * success.
  */
-export const passed = ({ linearizable }: Pick<Tally, 'linearizable'>, text: string, details: Details): Outcome =>
+export const passed = ({ linearizable }: Pick<Tally, 'linearizable'>, text: string, details: Details): CliOutcome =>
   linearizable.unknown === 0
     ? done(details, text)
     : unknown(
@@ -37,7 +37,7 @@ export const passed = ({ linearizable }: Pick<Tally, 'linearizable'>, text: stri
 /**
  * Runs one seed in this process. With `--explain`, a failing run is first made small and then described step by step.
  */
-export const one = async (settings: SimSettings, seed: number, { io, json }: Pick<CommandCall, 'io' | 'json'>): Promise<Outcome> => {
+export const one = async (settings: SimSettings, seed: number, { io, json }: Pick<CommandCall, 'io' | 'json'>): Promise<CliOutcome> => {
   const options = runOptionsOf(settings)
   const report = await runSeed(seed, options)
   const { violation, hash } = report

@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import { flagOf, wholeOption } from '../client/values.js'
 import { type FaultName, faultNames } from '../../streams/testing/simulate/faults/index.js'
 import type { CommandCall } from '../command.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type CliOutcome, usage } from '../outcome.js'
 
 /**
  * `kv`: the servers and clients of the key/value service. `store`: the replicated store of `rxraft/store`. `registers`:
@@ -50,7 +50,7 @@ const some = { min: 1, max: 999_999_999_999_999 }
  */
 const maxWorkers = 4 * availableParallelism()
 
-const numberOption = <A>({ options }: CommandCall, name: string, fallback: A): either.Either<Outcome, number | A> => {
+const numberOption = <A>({ options }: CommandCall, name: string, fallback: A): either.Either<CliOutcome, number | A> => {
   const text = options[name]
   if (text === undefined) return either.right(fallback)
   const value = typeof text === 'string' && /^\d{1,9}(\.\d{1,6})?h?$/.test(text) ? Number(text.replace('h', '')) : 0
@@ -77,7 +77,7 @@ const kindOption = <K extends string>(
   { options }: CommandCall,
   name: string,
   ...kinds: ReadonlyArray<K>
-): either.Either<Outcome, K | null> => {
+): either.Either<CliOutcome, K | null> => {
   const given = options[name]
   const kind = kinds.find((known) => known === given)
   return kind !== undefined || given === undefined
@@ -86,7 +86,7 @@ const kindOption = <K extends string>(
 }
 
 /** Names of faults with commas between them; null if the option is not there. */
-const faultsOption = ({ options }: CommandCall): either.Either<Outcome, ReadonlyArray<FaultName> | null> => {
+const faultsOption = ({ options }: CommandCall): either.Either<CliOutcome, ReadonlyArray<FaultName> | null> => {
   const given = options['faults']
   if (typeof given !== 'string') return either.right(null)
   const names = given.split(',')
@@ -96,7 +96,7 @@ const faultsOption = ({ options }: CommandCall): either.Either<Outcome, Readonly
     : either.left(usage('Usage', `--faults has ${JSON.stringify(unknown)}, which is none of ${faultNames.join(', ')}`))
 }
 
-export const simSettings = (call: CommandCall): either.Either<Outcome, SimSettings> => {
+export const simSettings = (call: CommandCall): either.Either<CliOutcome, SimSettings> => {
   const { options } = call
   const wrong = misplaced(call)
   if (wrong !== null) return either.left(usage('Usage', wrong))
@@ -135,7 +135,7 @@ export const simSettings = (call: CommandCall): either.Either<Outcome, SimSettin
     workers,
   ]
   for (const option of all) if (either.isLeft(option)) return option
-  const valueOf = <A>(option: either.Either<Outcome, A>): A => (option as either.Right<A>).right
+  const valueOf = <A>(option: either.Either<CliOutcome, A>): A => (option as either.Right<A>).right
   const until = options['until'] !== undefined
   const ledger = options['ledger']
   return either.right({

@@ -5,7 +5,7 @@ import { maxCharacters, scriptOf } from '../../streams/testing/playground/text.j
 import { textIn, unreadable } from '../../streams/base/text/file.js'
 import { flagOf } from '../client/values.js'
 import type { CommandCall } from '../command.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, type CliOutcome, refused, usage } from '../outcome.js'
 
 /** Reads a file that is no longer than a script may be. Left: why not, as a sentence. */
 const read = (file: string): either.Either<string, string> => {
@@ -24,7 +24,7 @@ const read = (file: string): either.Either<string, string> => {
 /** Options that go with a run of the playground. */
 const fitting = ['link', 'script', 'json', 'config']
 
-const given = ({ options }: CommandCall): either.Either<Outcome, string> => {
+const given = ({ options }: CommandCall): either.Either<CliOutcome, string> => {
   const [other] = Object.keys(options).filter((name) => options[name] !== undefined && !fitting.includes(name))
   if (other !== undefined) return either.left(usage('Usage', `${flagOf(other)} does not go with a run of the playground: leave it out`))
   const { link, script: file } = options
@@ -40,7 +40,7 @@ const given = ({ options }: CommandCall): either.Either<Outcome, string> => {
 }
 
 /** Runs what a link or a file of the playground says. Null if there is neither. */
-export const played = (call: CommandCall): Outcome | null => {
+export const played = (call: CommandCall): CliOutcome | null => {
   if (call.options['link'] === undefined && call.options['script'] === undefined) return null
   const text = given(call)
   if (either.isLeft(text)) return text.left

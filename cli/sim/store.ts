@@ -1,7 +1,7 @@
 import { tunedOptions } from '../../streams/products/store/simulate/checkOptions.js'
 import { journalOf } from '../../streams/products/store/simulate/journal/app.js'
 import type { SimulateStoreOptions, StoreFaultName } from '../../streams/products/store/simulate/options.js'
-import { type Outcome, runOnce } from '../../streams/products/store/simulate/run.js'
+import { type SimulationOutcome, runOnce } from '../../streams/products/store/simulate/run.js'
 import { randomFor } from '../../streams/testing/runtime/process.js'
 import { shrink } from '../../streams/products/store/simulate/shrink.js'
 import type { FaultName } from '../../streams/testing/simulate/faults/index.js'
@@ -27,7 +27,7 @@ const storeFaultOf = (name: FaultName): StoreFaultName =>
 /** Runs the seed with some further options, as shrinking gives them. */
 const runOf =
   (seed: number, { forMs, servers, clients = 5, operationsPerSecond = 10, faults: names }: RunOptions, inspect?: Inspect) =>
-  async (further: SimulateStoreOptions): Promise<Outcome> => {
+  async (further: SimulateStoreOptions): Promise<SimulationOutcome> => {
     const random = randomFor(seed, 'command line')
     const faults = names?.map(storeFaultOf)
     const isIdle = operationsPerSecond === 0

@@ -1,4 +1,4 @@
-import { type Failure, wordsOf } from '../values/failure.js'
+import { type LoggedFailure, wordsOf } from '../values/failure.js'
 import { stateToJson } from '../values/json.js'
 import { type FirstOutcome, isShort, type KeyChange, type KeyedOutcome } from './table.js'
 
@@ -17,7 +17,7 @@ const longReason = 'The command was declined. Its reason had more than 4 KiB, so
 const fits = (value: unknown): boolean => value === undefined || isShort(stateToJson(value))
 
 /** The line and the place go first, because a repeat needs only the words. */
-const shorten = (failure: Failure): Failure => {
+const shorten = (failure: LoggedFailure): LoggedFailure => {
   const { name, message } = wordsOf(failure)
   const words = { name, message: fits(message) ? message : `${message.slice(0, 500)}…` }
   return { text: `${failure.text.slice(0, 100)}…`, words, ...(failure.isOfCodec && { isOfCodec: true }) }

@@ -1,5 +1,5 @@
 import { utf8Length } from '../platform.js'
-import type { Failure } from '../values/failure.js'
+import type { LoggedFailure } from '../values/failure.js'
 import { fromJson, stateToJson } from '../values/json.js'
 import { type Lines, noLines, searchLine, withLines } from '../values/rows/lines.js'
 
@@ -32,7 +32,7 @@ export const noKeys: KeyTable = { at: 0, generations: [] }
 export interface FirstOutcome {
   readonly answer?: { readonly value?: unknown }
   readonly declined?: { readonly reason?: unknown }
-  readonly threw?: Failure
+  readonly threw?: LoggedFailure
 }
 
 /** What an entry does to the keys. */

@@ -7,7 +7,7 @@ export type Proposed = Extract<RaftEvent, { readonly _tag: 'Proposed' }>
 export type Forwarded = Extract<RaftEvent, { readonly _tag: 'Received' }> & { readonly message: Propose }
 
 /** Commands that wait for the leader's reducer, as the event that has brought them. */
-export type Batch = Proposed | Forwarded
+export type ScanBatch = Proposed | Forwarded
 
 /** The batch for entries that no client has proposed. Clients count their requests from 1. */
 export const upkeep: Proposed = { _tag: 'Proposed', request: 0, commands: [] }
@@ -15,12 +15,12 @@ export const upkeep: Proposed = { _tag: 'Proposed', request: 0, commands: [] }
 /** The batch for an entry that lets the time of the idempotency keys pass. */
 export const expiry: Proposed = { ...upkeep }
 
-export const commandsOf = (batch: Batch): ReadonlyArray<Uint8Array> => (batch._tag === 'Proposed' ? batch : batch.message).commands
+export const commandsOf = (batch: ScanBatch): ReadonlyArray<Uint8Array> => (batch._tag === 'Proposed' ? batch : batch.message).commands
 
-export const withCommands = (batch: Batch, commands: ReadonlyArray<Uint8Array>): Batch =>
+export const withCommands = (batch: ScanBatch, commands: ReadonlyArray<Uint8Array>): ScanBatch =>
   batch._tag === 'Proposed' ? { ...batch, commands } : { ...batch, message: { ...batch.message, commands } }
 
-export const isResent = (batch: Batch): boolean => {
+export const isResent = (batch: ScanBatch): boolean => {
   const [first] = commandsOf(batch)
   return first !== undefined && (kindIn(first) === Kind.Resent || kindIn(first) === Kind.KeyedResent)
 }

@@ -1,10 +1,10 @@
-import type { Failure } from '../values/failure.js'
+import type { LoggedFailure } from '../values/failure.js'
 import type { AddedFields } from './addedFields.js'
 import type { Layout } from './layout.js'
 import type { Mark, SecondRun } from './marks.js'
 
 /** The beginning of a sentence about a failed command. */
-export const culpritOf = ({ isOfCodec }: Pick<Failure, 'isOfCodec'>): string =>
+export const culpritOf = ({ isOfCodec }: Pick<LoggedFailure, 'isOfCodec'>): string =>
   isOfCodec === true ? 'A codec refused the command or the state' : 'The reducer threw'
 
 /** The state and the result after a command. */
@@ -106,7 +106,7 @@ export interface Code<S = unknown> {
   readonly result: ((state: S, command: unknown, previous: S) => unknown) | undefined
   /** Equivalent values differ only in the order of their fields, or in fields that are `undefined`. */
   readonly compare: (a: unknown, b: unknown) => 'identical' | 'equivalent' | 'different'
-  readonly describe: (thrown: unknown) => Failure
+  readonly describe: (thrown: unknown) => LoggedFailure
   /** Logs a message, unless one with the same `key` was logged. */
   readonly warnOnce: (message: string, key?: string) => void
 }

@@ -4,7 +4,7 @@ import { annotationIn, contentIn, hasKey, kindIn, lacksOutcome } from '../raft/a
 import * as Kind from '../raft/annotatedKinds.js'
 import { applyDelta } from '../values/delta.js'
 import { isBytes } from '../values/plain.js'
-import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
+import { type Annotation, readAnnotation, type CommandVerdict } from './annotation.js'
 import type { Code } from './code.js'
 import { excerptOf } from './excerpt.js'
 import { compareSeed } from './fields.js'
@@ -15,7 +15,7 @@ import { shareParts, sharePatch } from './sharing.js'
 export interface Followed<S> {
   readonly replica: Replica<S>
   /** The outcome as the log holds it, or would hold it. */
-  readonly verdict: Verdict
+  readonly verdict: CommandVerdict
   /** The reducer's result, if the reducer ran at this server. */
   readonly computed?: { readonly value: unknown }
   /** The reducer's error, if the reducer ran at this server. */

@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { freeze } from 'immer'
 import { encodeUtf8 } from '../platform.js'
 import { type Code, Declination, InvalidState } from './code.js'
-import type { Verdict } from './annotation.js'
+import type { CommandVerdict } from './annotation.js'
 import { isBytes } from '../values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
 import { isInstance } from '../thrown.js'
@@ -101,7 +101,7 @@ export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fie
  * The outcome of a command for which the user's code has thrown. Before the reducer, only codecs run. A state without a
  * codec is invalid only by the fault of the reducer.
  */
-export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'>, thrown: unknown, hasReachedReducer = true): Verdict => {
+export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'>, thrown: unknown, hasReachedReducer = true): CommandVerdict => {
   if (isInstance(thrown, Declination)) return { declined: { reason: thrown.reason } }
   const isOfCodec = !hasReachedReducer || (isInstance(thrown, InvalidState) && !isJson)
   return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }

@@ -1,5 +1,5 @@
 /** An error as the log keeps it. */
-export interface Failure {
+export interface LoggedFailure {
   /** A line such as `RangeError: overdrawn`. */
   readonly text: string
   /** Left out if `text` gives them back exactly. */
@@ -13,7 +13,7 @@ export interface Failure {
 }
 
 /** The name and the message of the error. A leader of 0.8.0 has logged only its line, which is escaped and cut. */
-export const wordsOf = ({ text, words }: Failure): NonNullable<Failure['words']> => {
+export const wordsOf = ({ text, words }: LoggedFailure): NonNullable<LoggedFailure['words']> => {
   if (words !== undefined) return words
   const [, name = 'Error', message = text] = /^(\w+): (.*)/.exec(text) ?? []
   return { name, message }

@@ -104,7 +104,7 @@ export const othersIn = <O extends object>(options: O): Omit<O, Exclude<keyof Re
   Object.fromEntries(Object.entries(options).filter(([key]) => !replicaNames.some((name) => name === key))) as O
 
 /** The place of a replica among the others. */
-export interface Place {
+export interface ReplicaPlace {
   readonly peers: ReadonlyMap<NodeId, Address>
   /** Without a host, the replica finds it out. */
   readonly own: { readonly host: string | null; readonly port: number }
@@ -173,7 +173,7 @@ const healingIn = (heal: ReplicaOptions['heal']): { readonly heals: boolean | nu
   return { heals: true, healing }
 }
 
-const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
+const placeIn = (id: NodeId, options: ReplicaOptions): ReplicaPlace => {
   const local = { host: '127.0.0.1', port: defaultPort }
   if (options.peers === 'local') return { peers: new Map([[id, local]]), own: local, listen: null }
   const peers = foundersIn(options.peers)
@@ -202,7 +202,7 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
 }
 
 /** On a user's own network, the port serves only the command line. */
-const placeOnNetwork = (id: NodeId, cluster: string, network: ByteNetwork, options: ReplicaOptions): Place => {
+const placeOnNetwork = (id: NodeId, cluster: string, network: ByteNetwork, options: ReplicaOptions): ReplicaPlace => {
   madeBy('networkOver', 'ByteNetwork')('network', network)
   const { id: itsId, cluster: itsCluster = cluster, secrets } = network.settings
   if (itsId !== id || itsCluster !== cluster)

@@ -1,5 +1,5 @@
 import { InvalidReply, InvalidState } from '../../src/scan/code.js'
-import { type Failure, wordsOf } from '../../src/values/failure.js'
+import { type LoggedFailure, wordsOf } from '../../src/values/failure.js'
 import { isInstance, unlessThrown } from '../../src/thrown.js'
 import { describeThrown, placeOf } from '../base/text/thrown.js'
 
@@ -8,7 +8,7 @@ const maxMessageLength = 65_536
 const maxNameLength = 100
 
 /** A thrown value as the log keeps it. */
-export const failureOf = (thrown: unknown): Failure => {
+export const failureOf = (thrown: unknown): LoggedFailure => {
   // These two are thrown after the reducer has returned, so no frame is in the user's code.
   const place = isInstance(thrown, InvalidState) || isInstance(thrown, InvalidReply) ? undefined : placeOf(thrown)
   const line = { text: describeThrown(thrown), place: place && describeThrown(place) }
@@ -24,7 +24,7 @@ const textIn = (thrown: unknown, field: 'name' | 'message'): string | undefined 
 }
 
 /** An error for a caller that cannot get the very one that was thrown. */
-export const plainErrorOf = (failure: Failure): Error => {
+export const plainErrorOf = (failure: LoggedFailure): Error => {
   const { name, message } = wordsOf(failure)
   return Object.assign(new Error(message), { name })
 }

@@ -1,7 +1,7 @@
 import { freeze, type Patch } from 'immer'
 import { lazy } from '../../src/lazy.js'
 import { type LogIndex, logIndex } from '../../src/raft/ids.js'
-import { copyOfVerdict, type Verdict } from '../../src/scan/annotation.js'
+import { copyOfVerdict, type CommandVerdict } from '../../src/scan/annotation.js'
 import type { Code } from '../../src/scan/code.js'
 import type { Followed } from '../../src/scan/follow.js'
 import { patchesBetween } from '../../src/scan/patches.js'
@@ -13,13 +13,13 @@ import { type Checkpoint, Checkpoints } from './checkpoints.js'
 export interface Application {
   readonly before: Replica
   readonly after: Replica
-  readonly verdict: Pick<Verdict, 'answer' | 'declined' | 'threw'>
+  readonly verdict: Pick<CommandVerdict, 'answer' | 'declined' | 'threw'>
   /** Empty if the codec refuses either state. */
   readonly patches: () => ReadonlyArray<Patch>
 }
 
 /** The place of one reader in the history. */
-export interface Place {
+export interface ReaderPlace {
   /** The reader has the state after the entry at `index`. */
   readonly moveTo: (index: number) => void
   readonly leave: () => void
@@ -79,7 +79,7 @@ export class History {
   }
 
   /** A new reader stands at the present. */
-  join(): Place {
+  join(): ReaderPlace {
     const place: { index: number } = { index: this.checkpoints.present.index }
     this.#places.add(place)
     const moveTo = (index: number): void => {
@@ -116,7 +116,7 @@ export class History {
   }
 }
 
-const outcomeIn = ({ answer, declined, threw }: Verdict): Application['verdict'] => ({
+const outcomeIn = ({ answer, declined, threw }: CommandVerdict): Application['verdict'] => ({
   ...(answer && { answer }),
   ...(declined && { declined }),
   ...(threw && { threw }),

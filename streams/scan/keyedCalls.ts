@@ -4,7 +4,7 @@ import { leaderOf, leads, type Server } from '../../src/raft/state/server.js'
 import type { AddedFields } from '../../src/scan/addedFields.js'
 import {
   beginCall,
-  type Call,
+  type KeyedCallState,
   type CallContext,
   type CallEffect,
   type CallEvent,
@@ -19,7 +19,7 @@ import type { KeyedCommand, ScanWiring } from '../server/contract/wiring.js'
 import { Proposal, type ProposalProgress, type ProposalFailure } from '../sinks/proposal.js'
 import type { Retries, Unsent } from '../sinks/proposals.js'
 import { stopped } from '../sinks/stopped.js'
-import type { Outcome } from './outcome.js'
+import type { MachineOutcome } from './outcome.js'
 import type { KeyedEntry, RunningScan } from './runningScan.js'
 
 export interface KeyedCallsOptions {
@@ -32,18 +32,18 @@ export interface KeyedCallsOptions {
   readonly termOfWork: () => number | null
 }
 
-type Ending = ProposalProgress<Outcome>
+type Ending = ProposalProgress<MachineOutcome>
 
 interface OpenCall {
   readonly command: KeyedCommand
   readonly fingerprint: string
   readonly added: AddedFields
   readonly deadline: number
-  readonly propose: (command: Uint8Array) => Proposal<Outcome>
+  readonly propose: (command: Uint8Array) => Proposal<MachineOutcome>
   /** The caller watches this one, which emits only the last event. */
-  readonly proposal: Proposal<Outcome>
-  state: Call<Ending>
-  attempt: Proposal<Outcome> | null
+  readonly proposal: Proposal<MachineOutcome>
+  state: KeyedCallState<Ending>
+  attempt: Proposal<MachineOutcome> | null
 }
 
 const maxCallMs = 30_000
@@ -167,7 +167,7 @@ export class KeyedCalls implements Retries {
     this.#perform(call, stepCall(call.state, event, this.#context()))
   }
 
-  #perform(call: OpenCall, [state, effects]: Transition<Call<Ending>, CallEffect<Ending>>): void {
+  #perform(call: OpenCall, [state, effects]: Transition<KeyedCallState<Ending>, CallEffect<Ending>>): void {
     this.#waiting += Number(state._tag === 'Waiting') - Number(call.state._tag === 'Waiting')
     call.state = state
     for (const effect of effects)
@@ -185,7 +185,7 @@ export class KeyedCalls implements Retries {
     attempt.follow((event) => attempt.endOf(event) !== null && this.#attempted(call, attempt, event))
   }
 
-  #attempted(call: OpenCall, attempt: Proposal<Outcome>, ending: Ending): void {
+  #attempted(call: OpenCall, attempt: Proposal<MachineOutcome>, ending: Ending): void {
     const { tuning } = this.options
     call.attempt = null
     this.#dispatch(call, { _tag: 'Attempted', finding: findingOf(ending, attempt, tuning), ending })
@@ -203,7 +203,7 @@ export class KeyedCalls implements Retries {
   }
 }
 
-const findingOf = (ending: Ending, { term }: Proposal<Outcome>, { forwardProposals }: Tuning): Finding => {
+const findingOf = (ending: Ending, { term }: Proposal<MachineOutcome>, { forwardProposals }: Tuning): Finding => {
   switch (ending._tag) {
     case 'Applied': {
       const { result } = ending

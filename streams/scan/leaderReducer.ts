@@ -7,11 +7,11 @@ import { versionOf } from '../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../src/raft/state/server.js'
 import { knowsLastingKeys } from '../../src/raft/state/version.js'
 import { cutIntoPieces } from '../../src/scan/annotation.js'
-import { type Batch, commandsOf, expiry, upkeep } from '../../src/scan/batch.js'
+import { type ScanBatch, commandsOf, expiry, upkeep } from '../../src/scan/batch.js'
 import type { Code } from '../../src/scan/code.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../src/scan/decide.js'
 import { requestIn } from '../../src/scan/keys/request.js'
-import type { LeadEvent, Run } from '../../src/scan/lead.js'
+import type { LeadEvent, EntryRun } from '../../src/scan/lead.js'
 import { marksAmong } from '../../src/scan/marks.js'
 import { type Finding, nextFinding } from '../../src/scan/newLeader.js'
 import { LeaderKeys } from '../server/machine/leaderKeys.js'
@@ -37,7 +37,7 @@ export class LeaderReducer {
     this.leaderKeys = new LeaderKeys(options.scheduler, scan.code.warnOnce)
   }
 
-  reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | NotYet {
+  reduce(server: Server, batch: ScanBatch, roomBytes: number): LeadEvent | NotYet {
     const { now } = this.options
     const begunAt = now()
     const deadline = this.deadlineFrom(begunAt)
@@ -119,7 +119,7 @@ export class LeaderReducer {
   private reduceCommands(
     server: Server,
     first: Tip,
-    batch: Batch,
+    batch: ScanBatch,
     roomBytes: number,
     deadline: number,
   ): ReadonlyArray<Uint8Array> | 'Busy' {
@@ -157,7 +157,7 @@ export class LeaderReducer {
     return entries
   }
 
-  private runOf(entries: ReadonlyArray<Uint8Array>): Run {
+  private runOf(entries: ReadonlyArray<Uint8Array>): EntryRun {
     const [first] = entries
     if (first === undefined || first.length <= this.options.maxEntryBytes) return { pieces: [], entries }
     const [pieces, entry] = cutIntoPieces(first, this.options.maxEntryBytes)

@@ -4,7 +4,7 @@ import { logIndex } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import { endOfPast } from '../../src/raft/state/past.js'
 import { leads, type Server } from '../../src/raft/state/server.js'
-import { type Batch, expiry, isResent, type Proposed, upkeep } from '../../src/scan/batch.js'
+import { type ScanBatch, expiry, isResent, type Proposed, upkeep } from '../../src/scan/batch.js'
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../src/scan/lead.js'
 import { expectsSlowWork, graceMsOf } from '../../src/scan/slowWork.js'
 import { LeaderReducer } from './leaderReducer.js'
@@ -82,7 +82,7 @@ export class Leading {
     }
   }
 
-  offer(batch: Batch): void {
+  offer(batch: ScanBatch): void {
     this.dispatch({ _tag: 'Offered', batch })
   }
 
@@ -124,7 +124,7 @@ export class Leading {
     this.events.length = 0
   }
 
-  private readonly graceFor = (batch: Batch): number => {
+  private readonly graceFor = (batch: ScanBatch): number => {
     const { work } = this.notices
     if (batch === expiry) return 0
     if (isResent(batch)) return Math.max(resentGraceMs, graceMsOf(work))

@@ -4,7 +4,7 @@ import { filter, map, type Observable } from 'rxjs'
 import { decodeUtf8 } from '../../src/platform.js'
 import { contentIn, hasCommand, kindIn } from '../../src/raft/annotated.js'
 import * as Kind from '../../src/raft/annotatedKinds.js'
-import type { Verdict } from '../../src/scan/annotation.js'
+import type { CommandVerdict } from '../../src/scan/annotation.js'
 import type { Code } from '../../src/scan/code.js'
 import { patchesBetween } from '../../src/scan/patches.js'
 import { entryPosition, statePosition } from '../server/changes/position.js'
@@ -28,7 +28,7 @@ export type LiveChange = { readonly index: number; readonly position: string } &
   | {
       readonly _tag: 'Command'
       readonly command: unknown
-      readonly verdict: Verdict
+      readonly verdict: CommandVerdict
       /** The room that the command and its change take in the log. */
       readonly bytes: number
       /** Undefined if this server cannot decode the state. */

@@ -1,4 +1,4 @@
-import type { Failure } from '../../src/values/failure.js'
+import type { LoggedFailure } from '../../src/values/failure.js'
 
 const maxKinds = 256
 const maxVariants = 4
@@ -11,7 +11,7 @@ const maxVariants = 4
 export class NewErrors {
   readonly #variants = new Map<string, Set<string>>()
 
-  isNew({ place, text }: Failure): boolean {
+  isNew({ place, text }: LoggedFailure): boolean {
     const kind = place ?? kindOf(text)
     const variant = place ?? text.replaceAll(/\d+/g, '')
     const known = this.#variants.get(kind) ?? new Set()

@@ -4,17 +4,17 @@ import { lazy } from '../../src/lazy.js'
 import { isBytes } from '../../src/options/kind.js'
 import { contentIn, hasCommand } from '../../src/raft/annotated.js'
 import type { LogIndex } from '../../src/raft/ids.js'
-import type { Verdict } from '../../src/scan/annotation.js'
+import type { CommandVerdict } from '../../src/scan/annotation.js'
 import type { Code, Forms, ReduceOptions } from '../../src/scan/code.js'
 import { editedCommand } from '../../src/scan/edit.js'
 import type { Followed } from '../../src/scan/follow.js'
 import type { Replica } from '../../src/scan/replica.js'
-import type { Failure } from '../../src/values/failure.js'
+import type { LoggedFailure } from '../../src/values/failure.js'
 import { watchDates } from './dateWatch.js'
 import { plainErrorOf } from './failure.js'
 
 /** The result that the state machine of a `scanMachine` gives for a command. */
-export type Outcome<R = unknown> =
+export type MachineOutcome<R = unknown> =
   | CommandOutcome<R>
   /** The command has the idempotency key of an earlier one, whose outcome this is. */
   | { readonly _tag: 'Repeat'; readonly first: CommandOutcome<R> }
@@ -23,7 +23,7 @@ export type Outcome<R = unknown> =
 export type CommandOutcome<R = unknown> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
   | { readonly _tag: 'Declined'; readonly index: LogIndex; readonly reason: unknown }
-  | ({ readonly _tag: 'Threw'; readonly index: LogIndex; readonly error: () => unknown } & Failure)
+  | ({ readonly _tag: 'Threw'; readonly index: LogIndex; readonly error: () => unknown } & LoggedFailure)
   /** The command is applied, but the code of this server has thrown `cause` in place of a result. */
   | { readonly _tag: 'NoResult'; readonly index: LogIndex; readonly cause: unknown }
 
@@ -34,7 +34,7 @@ export const outcomeOf = <S>(
   entry: Uint8Array,
   before: Replica<S>,
   followed: Followed<S>,
-): Outcome | undefined => {
+): MachineOutcome | undefined => {
   const { verdict } = followed
   if (verdict.refused !== undefined) return { _tag: 'KeyRefused', why: verdict.refused }
   if (verdict.isRepeat === true) return { _tag: 'Repeat', first: rememberedOutcome(index, verdict) }
@@ -42,7 +42,7 @@ export const outcomeOf = <S>(
 }
 
 /** No code of the user's runs for a repeat, because it would see a later state. */
-const rememberedOutcome = (index: LogIndex, { answer, declined, threw }: Verdict): CommandOutcome => {
+const rememberedOutcome = (index: LogIndex, { answer, declined, threw }: CommandVerdict): CommandOutcome => {
   if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
   if (threw !== undefined) return { _tag: 'Threw', index, ...threw, error: lazy(() => plainErrorOf(threw)) }
   return { _tag: 'Applied', index, result: answer?.value }
@@ -80,7 +80,7 @@ const stateOf = <S>({ value }: Replica<S>): S => {
  * The log has only the words of an error. So the proposer's server runs the reducer again, for an error with its class
  * and its fields. If other code gives other words, the log decides.
  */
-const errorOf = <S>(code: Code<S>, entry: Uint8Array, before: Replica<S>, failure: Failure, thrown: unknown): (() => unknown) =>
+const errorOf = <S>(code: Code<S>, entry: Uint8Array, before: Replica<S>, failure: LoggedFailure, thrown: unknown): (() => unknown) =>
   lazy(() => {
     if (thrown !== undefined) return thrown
     try {

@@ -18,7 +18,7 @@ import type { ScanOutcome } from '../server/scanRaft.js'
 import type { Snapshot } from '../storage/storage.js'
 import type { Checkpoint } from './checkpoints.js'
 import { afterReadIndex } from './fromNow.js'
-import type { Application, History, Place } from './history.js'
+import type { Application, History, ReaderPlace } from './history.js'
 import { readWithoutKeys } from './readWithoutKeys.js'
 import type { RunningScan } from './runningScan.js'
 
@@ -86,7 +86,7 @@ class Replay {
   constructor(
     private readonly scan: RunningScan,
     private readonly history: History,
-    private readonly place: Place,
+    private readonly place: ReaderPlace,
     private readonly sources: ChangesSources<unknown>,
     private readonly first: number,
   ) {

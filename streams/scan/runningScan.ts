@@ -5,7 +5,7 @@ import { hasCommand, kindIn, lacksOutcome } from '../../src/raft/annotated.js'
 import * as Kind from '../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../src/raft/ids.js'
 import { type Code, culpritOf } from '../../src/scan/code.js'
-import type { Failure } from '../../src/values/failure.js'
+import type { LoggedFailure } from '../../src/values/failure.js'
 import type { CodecFit } from '../../src/scan/codecFit.js'
 import { follow, type Followed } from '../../src/scan/follow.js'
 import { defaultKeyLimits } from '../../src/idempotency/limits.js'
@@ -20,14 +20,14 @@ import { type Applied, type ApplyMsg, type StateMachine, stateMachineFailed } fr
 import type { Snapshot } from '../storage/storage.js'
 import { History } from './history.js'
 import { NewErrors } from './newErrors.js'
-import { type Outcome, outcomeOf } from './outcome.js'
+import { type MachineOutcome, outcomeOf } from './outcome.js'
 import { OwnDecisions } from './ownDecisions.js'
 
 /** An applied entry, for the simulator. A server with a judge computes every outcome, so that all can be compared. */
-export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
+export interface JudgedEntry extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
   readonly index: LogIndex
   readonly before: Replica
-  readonly outcome: Outcome | undefined
+  readonly outcome: MachineOutcome | undefined
 }
 
 export interface AppliedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
@@ -39,7 +39,7 @@ export interface AppliedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
 export interface KeyedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
   readonly key: string
   readonly expiresAt: number
-  readonly outcome: () => Outcome
+  readonly outcome: () => MachineOutcome
 }
 
 /** A `scanMachine` at one server: its state, and the options `stateMachine` and `take` that it stands for. */
@@ -75,13 +75,13 @@ export class RunningScan<S = unknown> {
     private readonly scheduler: SchedulerLike,
     /** False while no client of this server waits. Then no result is computed. */
     private readonly isAwaited: () => boolean,
-    private readonly judge?: (judged: Judged) => void,
+    private readonly judge?: (judged: JudgedEntry) => void,
   ) {
     this.replica = firstReplica(code)
     this.now = wallNowOf(scheduler)
   }
 
-  readonly stateMachine: StateMachine<Uint8Array, Outcome | undefined> = (apply$, snapshot) => {
+  readonly stateMachine: StateMachine<Uint8Array, MachineOutcome | undefined> = (apply$, snapshot) => {
     if (snapshot !== null) this.restore(snapshot)
     this.awaited.delete('Start')
     this.show()
@@ -163,7 +163,7 @@ export class RunningScan<S = unknown> {
     if (hasKeys !== this.hasKeys$.value) this.hasKeys$.next(hasKeys)
   }
 
-  private apply({ index, term, command: entry }: ApplyMsg): Applied<Outcome | undefined> {
+  private apply({ index, term, command: entry }: ApplyMsg): Applied<MachineOutcome | undefined> {
     const before = this.replica
     const begunAt = this.now()
     const own = this.decisions.take(entry, before)
@@ -209,7 +209,7 @@ export class RunningScan<S = unknown> {
   }
 
   /** Only the leader that has run the reducer logs its error. So no replay reports a bug that is mended. */
-  private logError(failure: Failure): void {
+  private logError(failure: LoggedFailure): void {
     const { text, place } = failure
     if (!this.newErrors.isNew(failure)) return
     const error = place === undefined ? text : `${text.replace(/\.$/, '')}, ${place}`

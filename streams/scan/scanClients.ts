@@ -2,7 +2,7 @@ import { leads } from '../../src/raft/state/server.js'
 import { Proposal } from '../sinks/proposal.js'
 import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
 import type { Gate } from './gate.js'
-import type { Outcome } from './outcome.js'
+import type { MachineOutcome } from './outcome.js'
 
 /** The proposals of a server's own clients that have not ended. */
 export class PendingProposals {
@@ -38,7 +38,7 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate, pending
         if (event._tag === 'Appended' || event._tag === 'Committed') return
         pending.count--
         pending.bytes -= command.length
-        const tag = event._tag === 'Applied' ? (event.result as Outcome | null | undefined)?._tag : undefined
+        const tag = event._tag === 'Applied' ? (event.result as MachineOutcome | null | undefined)?._tag : undefined
         if (tag === 'Declined') ended.declined++
         if (tag === 'Threw') ended.threw++
         if (tag === 'Repeat') ended.repeated++

@@ -8,7 +8,7 @@ import type { Raft } from '../server/contract/raftServer.js'
 import type { ScanMembers } from '../server/scanRaft.js'
 import { readNames, type ReadOptions } from '../sinks/reads.js'
 import { liveOf, type LiveScan } from './live.js'
-import type { Outcome } from './outcome.js'
+import type { MachineOutcome } from './outcome.js'
 import { readableState, whyUnreadable } from './readability.js'
 import type { RunningScan } from './runningScan.js'
 import { type PlainProposal, ScanProposal } from './scanProposal.js'
@@ -20,7 +20,7 @@ type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
   }
 
 /** The members that a scan adds to a plain server, or replaces. */
-export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan, scheduler: SchedulerLike): Members => ({
+export const scanMembers = <C>(raft: Raft<C, MachineOutcome>, scan: RunningScan, scheduler: SchedulerLike): Members => ({
   value$: new StatesObservable(scan.value$, { scheduler }),
   readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, readNames), waitsForLeader: true }),
   read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {

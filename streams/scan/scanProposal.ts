@@ -2,14 +2,14 @@ import { either } from 'fp-ts'
 import { BrandedError } from '../../src/brandedError.js'
 import { repeatAdvice } from '../../src/idempotency/sentences.js'
 import { culpritOf } from '../../src/scan/code.js'
-import type { Failure } from '../../src/values/failure.js'
+import type { LoggedFailure } from '../../src/values/failure.js'
 import type { WaitOptions } from '../base/abort.js'
 import { CallHandle, type CallKind, subscribeByListening } from '../base/calls/callHandle.js'
 import { describeThrown } from '../base/text/thrown.js'
 import type { Declined, KeyedCall, KeyRefused, Threw } from '../server/scanRaft.js'
 import { ProposalError, type ProposalErrorReason, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
 import { IdempotencyError } from './idempotencyError.js'
-import type { Outcome } from './outcome.js'
+import type { MachineOutcome } from './outcome.js'
 
 /**
  * The error of a proposal whose reducer threw or declined. `cause` is what it threw, or its reason to decline.
@@ -37,7 +37,7 @@ export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends
   }
 }
 
-type Blame = Pick<Failure, 'isOfCodec' | 'isOfLeader'>
+type Blame = Pick<LoggedFailure, 'isOfCodec' | 'isOfLeader'>
 
 const sentence = (end: Threw | Declined<unknown>, failure: Blame): string =>
   end._tag === 'Threw'
@@ -47,11 +47,11 @@ const sentence = (end: Threw | Declined<unknown>, failure: Blame): string =>
 type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
 type Verdict<R> = AppliedEvent<R> | Declined<unknown>
 type ScanEvent<R> = ProposalEvent<R> | Verdict<R>
-type Answered<R> = Exclude<Outcome<R>, { readonly _tag: 'Repeat' }>
+type Answered<R> = Exclude<MachineOutcome<R>, { readonly _tag: 'Repeat' }>
 type ScanFailure = ProposalErrorReason | Threw | Declined<unknown> | KeyRefused
 
 /** The proposal of the plain server below a scan. Its result is the outcome of the reducer. */
-export type PlainProposal<R> = CallHandle<ProposalEvent<Outcome<R>>, Outcome<R>, ProposalErrorReason>
+export type PlainProposal<R> = CallHandle<ProposalEvent<MachineOutcome<R>>, MachineOutcome<R>, ProposalErrorReason>
 
 /** Only a call with an idempotency key ends as `KeyRefused`. The types of `propose` say so. */
 export class ScanProposal<R> extends CallHandle<ScanEvent<R>, R, ScanFailure> implements KeyedCall<R, unknown> {
@@ -116,7 +116,7 @@ const eventOf = <R>(outcome: Answered<R>): ScanEvent<R> | ScanFailure => {
 
 const isOfKey = (failure: ScanFailure): failure is KeyRefused => failure._tag === 'DifferentCommand' || failure._tag === 'TooManyKeys'
 
-const noResultError = ({ index, cause }: Extract<Outcome, { readonly _tag: 'NoResult' }>, hasKey: boolean): ProposalError => {
+const noResultError = ({ index, cause }: Extract<MachineOutcome, { readonly _tag: 'NoResult' }>, hasKey: boolean): ProposalError => {
   const advice = hasKey ? 'so repeat it only with the same idempotency key' : 'so do not repeat it'
   const message = `The command was applied, ${advice}. But the code of this server cannot compute its result: ${describeThrown(cause)}`
   return Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message, mayRepeat: hasKey })

@@ -17,11 +17,11 @@ import { presentState } from './fromNow.js'
 import { Gate } from './gate.js'
 import { KeyedCalls } from './keyedCalls.js'
 import { keyMetricsOf } from '../server/machine/leaderKeys.js'
-import type { Outcome } from './outcome.js'
+import type { MachineOutcome } from './outcome.js'
 import { outcomesOf } from './outcomes.js'
 import { logReadability, unreadableCondition, unwritableCondition } from './readability.js'
 import { readWithoutKeys } from './readWithoutKeys.js'
-import { type Judged, RunningScan } from './runningScan.js'
+import { type JudgedEntry, RunningScan } from './runningScan.js'
 import { PendingProposals, scanClients } from './scanClients.js'
 import { type ScanConfig, scanConfigOf } from './scanConfig.js'
 import { scanMembers } from './scanMembers.js'
@@ -29,8 +29,8 @@ import { scanMembers } from './scanMembers.js'
 /** Makes the server of a `scanMachine` from a plain one. Each part is made from the parts above it. */
 export const createScanServer = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
-  wiring: Wiring & ScanTestWiring & { readonly judge?: (judged: Judged) => void },
-  makeRaft: MakeRaft<C, Outcome>,
+  wiring: Wiring & ScanTestWiring & { readonly judge?: (judged: JudgedEntry) => void },
+  makeRaft: MakeRaft<C, MachineOutcome>,
 ): ScanServer<C, S, R, C, never> => {
   const config = scanConfigOf(options, wiring)
   const pending = new PendingProposals()
@@ -61,13 +61,13 @@ const raftOptionsOf = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
   { tuning, maxEntryBytes }: ScanConfig,
   { scan, gate }: ScanParts,
-): RaftOptions<C, Outcome> => {
+): RaftOptions<C, MachineOutcome> => {
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > tuning.maxLogBytes
   return {
     ...options,
     codec: options.codec ?? json<C>(),
     // With the wiring of a scan, the state machine gets bytes. It has an outcome for each command that is awaited.
-    stateMachine: scan.stateMachine as StateMachine<unknown, Outcome>,
+    stateMachine: scan.stateMachine as StateMachine<unknown, MachineOutcome>,
     snapshots: { ...options.snapshots, take: scan.take, isAnnotated: true, ...(!hasBounds(options.snapshots) && { isReplayLong }) },
   }
 }

@@ -36,7 +36,7 @@ export const writeU32 = (n: number, target: Uint8Array, offset: number): void =>
 }
 
 /** Reads one field after another. After the end it gives zeros, so one check of `at` when all is read is enough. */
-export class Reader {
+export class WireReader {
   at = 0
   constructor(private readonly bytes: Uint8Array) {}
 

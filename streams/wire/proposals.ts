@@ -1,5 +1,5 @@
 import type { LeaderLimit, LeaderRefusal } from '../../src/raft/messages.js'
-import { type Reader, writeName, writeU32 } from './bytes.js'
+import { type WireReader, writeName, writeU32 } from './bytes.js'
 
 /* The fields of Propose and ProposeReply that no other message has. */
 
@@ -28,7 +28,7 @@ export const writeCommands = (commands: ReadonlyArray<Uint8Array>, target: Uint8
 }
 
 /** The commands, as views of the reader's bytes; null if there are more than `maxCommands`. */
-export const readCommands = (reader: Reader, maxCommands: number): ReadonlyArray<Uint8Array> | null => {
+export const readCommands = (reader: WireReader, maxCommands: number): ReadonlyArray<Uint8Array> | null => {
   const count = reader.u32()
   if (count > maxCommands) return null
   const commands: Uint8Array[] = []
@@ -48,7 +48,7 @@ export const writeRefusal = (refusal: LeaderRefusal | null, target: Uint8Array, 
 }
 
 /** The refusal, or an unknown number. */
-export const readRefusal = (reader: Reader): unknown => {
+export const readRefusal = (reader: WireReader): unknown => {
   const number = reader.u8()
   if (number === 0) return null
   if (number === 1) return { _tag: 'Transferring', to: reader.name() }

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Entry } from '../../src/raft/state/entry.js'
-import { Reader } from './bytes.js'
+import { WireReader } from './bytes.js'
 import { readEntries } from './entries.js'
 import { maxConfigurationBytes, maxEntriesPerMessage, tags } from './layout.js'
 import { readCommands, readRefusal } from './proposals.js'
@@ -21,7 +21,7 @@ import { baseIn } from './snapshotBase.js'
  * decodeMessage(Uint8Array.of(99)) // left('…'): no message begins so
  */
 export const decodeMessage = (bytes: Uint8Array): either.Either<string, unknown> => {
-  const reader = new Reader(bytes)
+  const reader = new WireReader(bytes)
   const decoded = readFields(reader)
   // After the end it reads zeros, so one check at the end is enough.
   if (reader.at > bytes.length) return either.left(`${bytes.length} bytes end in the middle of a message`)
@@ -30,7 +30,7 @@ export const decodeMessage = (bytes: Uint8Array): either.Either<string, unknown>
   return decoded
 }
 
-const readFields = (reader: Reader): Decoded => {
+const readFields = (reader: WireReader): Decoded => {
   const tag = reader.u8()
   const envelope = { from: reader.name(), to: reader.name(), number: reader.u64(), term: reader.u48() }
   const read = readers.get(tag)
@@ -46,7 +46,7 @@ interface Envelope {
   readonly number: number
   readonly term: number
 }
-type Read = (reader: Reader, envelope: Envelope) => Decoded
+type Read = (reader: WireReader, envelope: Envelope) => Decoded
 
 // Each function reads the fields in the order of the layout.
 

@@ -18,7 +18,7 @@ import { piecesOf } from '../../cli/client/backupFile.js'
 import { Scratch } from '../../cli/client/scratch.js'
 import { backup } from '../../cli/commands/backup.js'
 import { verify } from '../../cli/commands/verify.js'
-import type { Outcome } from '../../cli/outcome.js'
+import type { CliOutcome } from '../../cli/outcome.js'
 import { inMemory } from '../../streams/storage/disk/largeBytes.js'
 import { right } from '../products/kv/right.js'
 import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
@@ -38,7 +38,7 @@ afterAll(async () => {
 
 const at = (name: string): string => join(folder, name)
 const call = { options: {}, json: false, io: undefined as never }
-const backUp = (name: string): Promise<Outcome> =>
+const backUp = (name: string): Promise<CliOutcome> =>
   backup({ ...call, args: [at(name)], settings: { endpoints: Object.values(cluster.peers) } })
 const isBackup = async (name: string): Promise<void> =>
   expect(await verify({ ...call, args: [at(name)], settings: {} })).toMatchObject({ _tag: 'Done' })
@@ -69,7 +69,7 @@ it('a file that lacks a group of a sharded store is damaged', async () => {
   const stores = [{ ...emptyStore(), shard: { prefix: key(''), given } }, emptyStore()]
   const all = [...piecesOf(stores.map((store) => ({ bytes: inMemory(encodeSnapshot(store)) })))]
   const [root, users] = [Buffer.concat(all.slice(0, 3)), Buffer.concat(all.slice(3))]
-  const outcomeOf = async (...pieces: ReadonlyArray<Uint8Array>): Promise<Outcome> => {
+  const outcomeOf = async (...pieces: ReadonlyArray<Uint8Array>): Promise<CliOutcome> => {
     await writeFile(at('sharded'), Buffer.concat(pieces))
     return verify({ ...call, args: [at('sharded')], settings: {} })
   }

@@ -11,7 +11,7 @@ import type { Command, CommandCall } from '../../cli/command.js'
 import { elect } from '../../cli/commands/elect.js'
 import { lock } from '../../cli/commands/lock.js'
 import { type Io, processIo } from '../../cli/io.js'
-import { exitCodeOf, type Outcome } from '../../cli/outcome.js'
+import { exitCodeOf, type CliOutcome } from '../../cli/outcome.js'
 import { run } from '../../cli/program.js'
 import { type Client, createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
@@ -50,7 +50,7 @@ const started = (command: Command, args: ReadonlyArray<string>, options: Command
 }
 
 /** Runs a command line to its end. */
-const rxraft = ([command = '', ...args]: ReadonlyArray<string>): Promise<Outcome | null> =>
+const rxraft = ([command = '', ...args]: ReadonlyArray<string>): Promise<CliOutcome | null> =>
   run([command, '--endpoints', endpoints.join(','), ...args], '', () => undefined)
 
 /** The keys of the first `count` that enter a line. */

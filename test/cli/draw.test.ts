@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CommandCall } from '../../cli/command.js'
 import { draw } from '../../cli/commands/draw.js'
-import type { Outcome } from '../../cli/outcome.js'
+import type { CliOutcome } from '../../cli/outcome.js'
 import { toNdjson } from '../../streams/testing/trace/line.js'
 import { lines } from '../testing/trace/example.js'
 
@@ -15,7 +15,7 @@ const file = (name: string, text: string): string => {
   return join(folder, name)
 }
 const trace = file('trace.ndjson', toNdjson(lines))
-const drawn = (options: CommandCall['options'], ...args: ReadonlyArray<string>): Promise<Outcome> =>
+const drawn = (options: CommandCall['options'], ...args: ReadonlyArray<string>): Promise<CliOutcome> =>
   draw({ args, options, settings: {}, json: false, io: undefined as never })
 const seed = { seed: '2', forMs: '5000', workload: 'registers', disk: 'memory', servers: '3' }
 

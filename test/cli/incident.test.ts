@@ -1,12 +1,12 @@
 import { expect, it } from '@jest/globals'
 import { Clocks } from '../../cli/incident/clocks.js'
 import type { Fact } from '../../cli/incident/facts.js'
-import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
+import { electionsIn, type Happened, type TimelineRun, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
 import { factOf, withoutEffectsOfStalls } from '../../cli/incident/stalls.js'
 import type { Part } from '../../cli/incident/rings.js'
 import { cluster } from '../server/cluster.js'
 
-const runs = (group: number): ReadonlyArray<Run> =>
+const runs = (group: number): ReadonlyArray<TimelineRun> =>
   ['n1', 'n2', 'n3'].map((id) => {
     const until = id === 'n2' ? 1_000 : 9_000
     return { run: id, id, group, isWhole: true, from: 0, until, ended: until, gaps: [] }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { type Line, linesOf } from '../../cli/client/lineReader.js'
-import { type Progress, progressLine, progressText } from '../../cli/client/progress.js'
+import { type CliProgress, progressLine, progressText } from '../../cli/client/progress.js'
 import { inLine } from '../../cli/client/values.js'
 
 const encode = (text: string): Uint8Array => Buffer.from(text)
@@ -57,7 +57,7 @@ describe('the lines of a file', () => {
 })
 
 describe('progress', () => {
-  const progress: Progress = { done: 115_200, retries: 0, part: 0.42, elapsedMs: 12_000 }
+  const progress: CliProgress = { done: 115_200, retries: 0, part: 0.42, elapsedMs: 12_000 }
 
   it('is a bar if there is space', () => {
     expect(progressLine(progress, 80)).toBe(' 42 % ' + '█'.repeat(16) + '░'.repeat(23) + '  115,200 keys  9,600/s  16 s left')

@@ -6,7 +6,7 @@ import { NEVER } from 'rxjs'
 import type { CommandCall } from '../../cli/command.js'
 import { member } from '../../cli/commands/member.js'
 import type { Io } from '../../cli/io.js'
-import { exitCodeOf, type Outcome } from '../../cli/outcome.js'
+import { exitCodeOf, type CliOutcome } from '../../cli/outcome.js'
 
 const closing: (() => void)[] = []
 afterEach(() => closing.splice(0).forEach((close) => close()))
@@ -22,12 +22,12 @@ const answering = async (listener: RequestListener): Promise<string> => {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-const run = (args: string, endpoints: ReadonlyArray<string> = [], more: Partial<CommandCall> = {}): Promise<Outcome> => {
+const run = (args: string, endpoints: ReadonlyArray<string> = [], more: Partial<CommandCall> = {}): Promise<CliOutcome> => {
   const out = new PassThrough().resume() as unknown as NodeJS.WriteStream
   const io: Io = { env: {}, stdin: process.stdin, stdout: out, stderr: out, interrupt$: NEVER }
   return member({ args: args.split(' '), options: {}, settings: { endpoints }, json: true, io, ...more })
 }
-const codeOf = (outcome: Outcome): unknown => [exitCodeOf(outcome), 'reason' in outcome ? outcome.reason : 'Done']
+const codeOf = (outcome: CliOutcome): unknown => [exitCodeOf(outcome), 'reason' in outcome ? outcome.reason : 'Done']
 
 const line = (value: unknown): string => `${JSON.stringify(value)}\n`
 const n4 = { id: 'n4', votes: true, incarnation: null, peerAddress: { host: '::1', port: 7501 } }

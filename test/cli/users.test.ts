@@ -11,7 +11,7 @@ import { get } from '../../cli/commands/get.js'
 import { role } from '../../cli/commands/role.js'
 import { user } from '../../cli/commands/user.js'
 import type { Io } from '../../cli/io.js'
-import { exitCodeOf, type Outcome } from '../../cli/outcome.js'
+import { exitCodeOf, type CliOutcome } from '../../cli/outcome.js'
 import { type HttpCluster, httpCluster } from '../products/kv/rest/httpCluster.js'
 
 let cluster: HttpCluster
@@ -45,7 +45,7 @@ const terminal = (...typed: ReadonlyArray<string>) => {
   return { io: ioWith(stdin, screen), shown }
 }
 
-const printed = (outcome: Outcome): unknown => [exitCodeOf(outcome), outcome._tag === 'Done' ? outcome.text : outcome.reason]
+const printed = (outcome: CliOutcome): unknown => [exitCodeOf(outcome), outcome._tag === 'Done' ? outcome.text : outcome.reason]
 const run = async (command: Command, line: string, more: Partial<CommandCall> = {}): Promise<unknown> =>
   printed(await command({ args: line.split(' '), options: {}, settings, json: false, io: ioWith(Readable.from([])), ...more }))
 

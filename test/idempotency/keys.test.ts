@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Verdict } from '../../src/scan/annotation.js'
+import type { CommandVerdict } from '../../src/scan/annotation.js'
 import { admit } from '../../src/idempotency/admit.js'
 import { defaultKeyLimits, type KeyLimits, keyLimitsOf } from '../../src/idempotency/limits.js'
 import { fingerprintOf, isSameCommand } from '../../src/idempotency/fingerprint.js'
@@ -21,7 +21,7 @@ describe('the table of idempotency keys', () => {
   it.each([1, 2, 3])('agrees with a Map, also through snapshots: seed %d', (seed) => {
     const random = seededRandom(seed)
     const limits = exact
-    const model = new Map<string, { at: number; verdict: Verdict }>()
+    const model = new Map<string, { at: number; verdict: CommandVerdict }>()
     let table = noKeys
     for (let at = 0; at < 6_000; at += Math.floor(2 * random())) {
       const key = `${['', '"\t\n', 'ü🗝', '\ud800'][Math.floor(4 * random())]}${Math.floor(1_000 * random())}`

@@ -101,7 +101,7 @@ const deepest = 128
  * as zero and empty; `done` reports the fault. So a loop over a count ends at a fault: `for (…; i < count &&
  * reader.sound; …)`.
  */
-export class Reader {
+export class KvReader {
   protected at = 0
   private depth = 0
   private fault: BadBytes | null = null

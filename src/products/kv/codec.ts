@@ -1,4 +1,4 @@
-import type { Reader, Writer } from './bytes.js'
+import type { KvReader, Writer } from './bytes.js'
 import { type HistoryId, isHistoryId, isLeaseId, type LeaseId } from './ids.js'
 import type { Key } from '../service/key.js'
 
@@ -10,7 +10,7 @@ import type { Key } from '../service/key.js'
  */
 export interface Codec<A> {
   readonly write: (writer: Writer, a: A) => void
-  readonly read: (reader: Reader) => A
+  readonly read: (reader: KvReader) => A
 }
 
 /** Whole numbers from 0, of any kind. */
@@ -120,7 +120,7 @@ const writeRow = (writer: Writer, row: FieldRow, from: Fielded): void => {
   for (const [name, codec] of row) codec.write(writer, from[name])
 }
 
-const readRow = (reader: Reader, row: FieldRow, into: Fielded): Fielded => {
+const readRow = (reader: KvReader, row: FieldRow, into: Fielded): Fielded => {
   for (const [name, codec] of row) {
     const value = codec.read(reader)
     if (value !== undefined) into[name] = value

@@ -1,4 +1,4 @@
-import { Reader, type Writer } from './bytes.js'
+import { KvReader, type Writer } from './bytes.js'
 import { ascii, struct } from './codec.js'
 import { checkOrNull, type KeysCheck } from './keysCheck.js'
 
@@ -30,11 +30,11 @@ export const writeImageHeader = (writer: Writer, header: ImageHeader): void => {
 }
 
 /** Null if the bytes are no image. */
-export const readImageHeader = (reader: Reader): ImageHeader | null =>
+export const readImageHeader = (reader: KvReader): ImageHeader | null =>
   reader.word() === magic && reader.skip(imageCode) ? headerCodec.read(reader) : null
 
 /** `layoutOf` needs so many bytes. */
 export const layoutBytes = 128
 
 /** The layout of the image that begins with these bytes; null for any other snapshot. */
-export const layoutOf = (beginning: Uint8Array): string | null => readImageHeader(new Reader(beginning))?.layout ?? null
+export const layoutOf = (beginning: Uint8Array): string | null => readImageHeader(new KvReader(beginning))?.layout ?? null

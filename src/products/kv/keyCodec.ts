@@ -1,4 +1,4 @@
-import type { Reader } from './bytes.js'
+import type { KvReader } from './bytes.js'
 import { type Codec, leaseIdCodec } from './codec.js'
 import { type LeaseId, revision } from './ids.js'
 import { between, from, isSingle, type Key, type KeyRange, single } from '../service/key.js'
@@ -30,7 +30,7 @@ export const keyRangeCodec: Codec<KeyRange> = {
 const leased = 0
 
 /** Reads what comes before the key of a version. */
-export const readLease = (reader: Reader): LeaseId | undefined => (reader.skip(leased) ? leaseIdCodec.read(reader) : undefined)
+export const readLease = (reader: KvReader): LeaseId | undefined => (reader.skip(leased) ? leaseIdCodec.read(reader) : undefined)
 
 /** Every version on a disk and in a snapshot passes here. `struct` would look up each field by its name. */
 export const keyValueCodec: Codec<KeyValue> = {

@@ -18,7 +18,7 @@ export interface Checkpoint {
 export const checkpointChanges = 16_384
 
 /** The keys of every revision that is kept. */
-export interface Versions {
+export interface KeyVersions {
   readonly revision: Revision
   readonly compactRevision: Revision
   readonly keys: PersistentTree<Key, KeyValue>
@@ -29,7 +29,7 @@ export interface Versions {
   readonly checkpoints: ReadonlyArray<Checkpoint>
 }
 
-export const unreadable = ({ revision, compactRevision }: Versions, r: Revision): Compacted | FutureRevision | null => {
+export const unreadable = ({ revision, compactRevision }: KeyVersions, r: Revision): Compacted | FutureRevision | null => {
   if (r < compactRevision) return { _tag: 'Compacted', compactRevision }
   return r > revision ? { _tag: 'FutureRevision', revision } : null
 }
@@ -38,7 +38,7 @@ export const unreadable = ({ revision, compactRevision }: Versions, r: Revision)
  * The keys of a range as they were right after revision `at`; other keys may be of any revision. It starts at the
  * nearest checkpoint and undoes the later changes, newest first. A version that a base has is returned at once.
  */
-export const stateAt = (versions: Versions, at: Revision, range: KeyRange): SortedTree<Key, KeyValue> => {
+export const stateAt = (versions: KeyVersions, at: Revision, range: KeyRange): SortedTree<Key, KeyValue> => {
   const { base } = versions.history
   if (base !== null && at <= base.revision) return new Layer(base.keysAt(at))
   const nearest = versions.checkpoints.find((checkpoint) => checkpoint.revision >= at)

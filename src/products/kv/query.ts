@@ -6,7 +6,7 @@ import { nextRevision, type Revision } from './ids.js'
 import { everything, type Key, type KeyRange, single } from '../service/key.js'
 import type { KeyChange, KeyValue } from './keyValue.js'
 import { Layer } from './layer.js'
-import { stateAt, unreadable, type Versions } from './past.js'
+import { stateAt, unreadable, type KeyVersions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
 import { selecting } from './selection.js'
 import { atOnce, type TimeSliced } from '../../timeSlices.js'
@@ -19,33 +19,33 @@ type Got = Extract<KvAnswer, { readonly _tag: 'Got' }>
 type Ranged = Extract<KvAnswer, { readonly _tag: 'Ranged' }>
 
 /** The revision in an answer. Pending changes will have the next one. */
-export const headRevision = ({ revision, pending }: Versions): Revision => (pending.length > 0 ? nextRevision(revision) : revision)
+export const headRevision = ({ revision, pending }: KeyVersions): Revision => (pending.length > 0 ? nextRevision(revision) : revision)
 
-const stateFor = (versions: Versions, revision: Revision | null, range: KeyRange): SortedMap<Key, KeyValue> =>
+const stateFor = (versions: KeyVersions, revision: Revision | null, range: KeyRange): SortedMap<Key, KeyValue> =>
   revision === null || (revision === versions.revision && versions.pending.length === 0)
     ? versions.keys
     : stateAt(versions, revision, range)
 
 /** A store knows its divisions. Other versions have none. */
-const dividedOf = ({ divisions = noDivisions }: Versions & { readonly divisions?: Divisions }) => ({ divisions })
+const dividedOf = ({ divisions = noDivisions }: KeyVersions & { readonly divisions?: Divisions }) => ({ divisions })
 
 /** The same keys, without those that a division has left behind. Its size is not known. */
-const ownIn = (versions: Versions, keys: SortedMap<Key, KeyValue>): SortedMap<Key, KeyValue> => {
+const ownIn = (versions: KeyVersions, keys: SortedMap<Key, KeyValue>): SortedMap<Key, KeyValue> => {
   const behind = leftBehind(dividedOf(versions))
   return behind === null ? keys : new Layer(keys).without(behind, 0)
 }
 
-export const readKey = (versions: Versions, { key, revision }: Get): Got | Unreadable => {
+export const readKey = (versions: KeyVersions, { key, revision }: Get): Got | Unreadable => {
   const refusal = revision === null ? null : unreadable(versions, revision)
   if (refusal !== null) return refusal
   const kv = stateFor(versions, revision, single(key)).get(key) ?? null
   return { _tag: 'Got', revision: headRevision(versions), kv }
 }
 
-const readRange = (versions: Versions, query: Range): Ranged | Unreadable => atOnce(readingRange(versions, query))
+const readRange = (versions: KeyVersions, query: Range): Ranged | Unreadable => atOnce(readingRange(versions, query))
 
 /** Reads a range in time slices: it may have to visit all of its keys. It ends with the key that exceeds `maxBytes`. */
-export function* readingRange(versions: Versions, query: Range, maxBytes = Infinity): TimeSliced<Ranged | Unreadable> {
+export function* readingRange(versions: KeyVersions, query: Range, maxBytes = Infinity): TimeSliced<Ranged | Unreadable> {
   const { range, revision } = query
   const refusal = revision === null ? null : unreadable(versions, revision)
   if (refusal !== null) return refusal
@@ -67,7 +67,7 @@ export function* readingRange(versions: Versions, query: Range, maxBytes = Infin
  * get(store, key('users/ada'), { revision: revision(2) })
  */
 export const get = (
-  store: Versions,
+  store: KeyVersions,
   key: Key,
   options: { readonly revision?: Revision } = {},
 ): either.Either<Unreadable, KeyValue | null> => {
@@ -85,7 +85,7 @@ export const get = (
  * range(store, withPrefix(key('users/')), { limit: 100 }) // either.right({ kvs, more, … })
  */
 export const range = (
-  store: Versions,
+  store: KeyVersions,
   keys: KeyRange,
   options: Partial<Pick<Range, 'limit' | 'revision' | 'keysOnly' | 'count' | 'select'>> = {},
 ): either.Either<Unreadable, Ranged> => {
@@ -105,12 +105,12 @@ export const range = (
  * const store = emptyStore()
  * eventsSince(store, revision(2), withPrefix(key('users/')))
  */
-export const eventsSince = (store: Versions, from: Revision, keys: KeyRange = everything): either.Either<Compacted, Iterable<KeyChange>> =>
+export const eventsSince = (store: KeyVersions, from: Revision, keys: KeyRange = everything): either.Either<Compacted, Iterable<KeyChange>> =>
   from < store.compactRevision
     ? either.left({ _tag: 'Compacted', compactRevision: store.compactRevision })
     : either.right({ [Symbol.iterator]: () => changesFrom(store, from, keys) })
 
-function* changesFrom(versions: Versions, from: Revision, keys: KeyRange): IterableIterator<KeyChange> {
+function* changesFrom(versions: KeyVersions, from: Revision, keys: KeyRange): IterableIterator<KeyChange> {
   const divided = dividedOf(versions)
   for (let r = from; r <= versions.revision; r = nextRevision(r))
     for (const page of changesAt(versions.history, r, keys)) yield* visibleIn(divided, page)

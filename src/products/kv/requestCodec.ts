@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { RequestUser } from './auth/commands.js'
-import { type BadBytes, Reader, Writer } from './bytes.js'
+import { type BadBytes, KvReader, Writer } from './bytes.js'
 import type { KvRequest } from './command.js'
 import { historyIdCodec } from './codec.js'
 import { requestUserCodec } from './auth/codec.js'
@@ -75,7 +75,7 @@ interface Opened extends KvRequest {
 }
 
 export const openRequest = (bytes: Uint8Array): either.Either<BadBytes, Opened> => {
-  const reader = new Reader(bytes)
+  const reader = new KvReader(bytes)
   const history = reader.skip(inHistory) ? historyIdCodec.read(reader) : undefined
   const user = reader.skip(byUser) ? requestUserCodec.read(reader) : undefined
   const isWhole = reader.skip(withAnyKey)

@@ -1,5 +1,5 @@
 import type { either } from 'fp-ts'
-import { type BadBytes, Reader, Writer } from './bytes.js'
+import { type BadBytes, KvReader, Writer } from './bytes.js'
 import { authRefusalCodec } from './auth/codec.js'
 import {
   array,
@@ -94,6 +94,6 @@ export const encodeResult = (result: KvResult): Uint8Array => {
  * decodeResult(Uint8Array.of(36, 100)) // either.right({ _tag: 'KeyTooLong', maxKeyBytes: 100 })
  */
 export const decodeResult = (bytes: Uint8Array): either.Either<BadBytes, KvResult> => {
-  const reader = new Reader(bytes)
+  const reader = new KvReader(bytes)
   return reader.done(resultCodec.read(reader))
 }

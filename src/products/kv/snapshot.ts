@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { authCodec } from './auth/codec.js'
 import { isUsed, noAuth } from './auth/state.js'
-import { type BadBytes, Reader, Writer } from './bytes.js'
+import { type BadBytes, KvReader, Writer } from './bytes.js'
 import { crc32 } from '../../crc32.js'
 import { divisionsCodec, noDivisions } from './division/state.js'
 import { checkOrNull, type KeysCheck, keysCheckCodec } from './keysCheck.js'
@@ -145,7 +145,7 @@ export function* snapshotReading(
 ): Generator<void, either.Either<SnapshotError, KvStore>> {
   if (layoutOf(bytes) === blocksLayout) return either.mapLeft(damaged)(yield* imageReading(bytes, limitsFrom(limits)))
   const end = Math.max(0, bytes.length - checksumBytes)
-  const reader = new Reader(bytes.subarray(0, end))
+  const reader = new KvReader(bytes.subarray(0, end))
   const itsVersion = readVersion(reader)
   if (either.isLeft(itsVersion)) return itsVersion
 
@@ -154,7 +154,7 @@ export function* snapshotReading(
     sum = crc32(bytes.subarray(at, Math.min(at + bytesPerTimeSlice, end)), sum)
     yield
   }
-  if (new Reader(bytes.subarray(end)).word() !== sum) reader.fail('its checksum does not match')
+  if (new KvReader(bytes.subarray(end)).word() !== sum) reader.fail('its checksum does not match')
 
   for (const reading = readStore(reader, itsVersion.right, limits); ; yield) {
     const step = reading.next()
@@ -168,7 +168,7 @@ const isPackedNow = ({ draft, hasAllKeys }: SnapshotPart): boolean =>
   draft.pending.length === 0 && (needsPacking(draft) || (hasAllKeys && draft.history.base?.revision === draft.revision))
 
 /** Reads the beginning of a snapshot: the version of its format. */
-export const readVersion = (reader: Reader): either.Either<SnapshotError, number> => {
+export const readVersion = (reader: KvReader): either.Either<SnapshotError, number> => {
   if (reader.word() !== magic) return either.left({ _tag: 'NoSnapshot' })
   const itsVersion = reader.byte()
   return reader.sound && (itsVersion < versionWithoutHistory || itsVersion > version)
@@ -176,17 +176,17 @@ export const readVersion = (reader: Reader): either.Either<SnapshotError, number
     : either.right(itsVersion)
 }
 
-const readCheck = (reader: Reader, itsVersion: number): KeysCheck | null => {
+const readCheck = (reader: KvReader, itsVersion: number): KeysCheck | null => {
   if (itsVersion > versionWithoutDivisions) return checkOrNull.read(reader)
   return itsVersion > versionWithoutCheck ? keysCheckCodec.read(reader) : null
 }
 
 /** The hash check in the first bytes of a snapshot; null if they have none. */
 export const hashCheckIn = (beginning: Uint8Array): KeysCheck | null => {
-  const image = new Reader(beginning)
+  const image = new KvReader(beginning)
   const header = readImageHeader(image)
   if (header !== null) return image.sound ? header.hashCheck : null
-  const reader = new Reader(beginning)
+  const reader = new KvReader(beginning)
   const itsVersion = readVersion(reader)
   const found = either.isLeft(itsVersion) ? null : readCheck(reader, itsVersion.right)
   return reader.sound ? found : null
@@ -194,7 +194,7 @@ export const hashCheckIn = (beginning: Uint8Array): KeysCheck | null => {
 
 /** Reads the rest of a snapshot, up to its checksum. */
 export function* readStore(
-  reader: Reader,
+  reader: KvReader,
   firstVersion: number,
   limits: Partial<KvLimits>,
 ): Generator<SnapshotPart, either.Either<SnapshotError, KvStore>> {

@@ -1,5 +1,5 @@
 import type { KvResult } from './result.js'
-import type { Reader } from './bytes.js'
+import type { KvReader } from './bytes.js'
 import { leaseIdCodec, usedAtCodec } from './codec.js'
 import type { Divisions } from './division/state.js'
 import { type Revision, revision } from './ids.js'
@@ -28,7 +28,7 @@ export interface SnapshotPart {
 }
 
 /** Reads what `snapshotBody` wrote, as a draft. The reader keeps any fault. */
-export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, { incoming }: Divisions): Generator<SnapshotPart, Draft> {
+export function* readBody(reader: KvReader, limits: KvLimits, hasLeases: boolean, { incoming }: Divisions): Generator<SnapshotPart, Draft> {
   const appliedIndex = reader.number()
   const last = revision(reader.number())
   const first = revision(reader.number())
@@ -81,7 +81,7 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, 
   return draft
 }
 
-export function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Generator<void, void> {
+export function* readLeases(reader: KvReader, { appliedIndex, leases: table }: Draft): Generator<void, void> {
   table.isUsed = true
   for (let rest = reader.number(), former = 0; rest > 0 && reader.sound; rest--) {
     const id = leaseIdCodec.read(reader)
@@ -98,7 +98,7 @@ export function* readLeases(reader: Reader, { appliedIndex, leases: table }: Dra
 const isVersionBefore = (first: Revision, { createRevision, modRevision, version: v }: KeyValue): boolean =>
   createRevision >= 1 && createRevision <= modRevision && modRevision < first && v >= 1
 
-export function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generator<void, void> {
+export function* readClients(reader: KvReader, { appliedIndex, clients }: Draft): Generator<void, void> {
   const { sessions, idempotencyKeys } = clients
   const readAnswer = (): RememberedAnswer<KvResult> => ({ hash: reader.word(), result: resultCodec.read(reader) })
   const checkUse = (usedAt: number, former: number) => {

@@ -10,7 +10,7 @@ import { type KeyChange, type KeyValue, overheadBytes, sizeOf } from './keyValue
 import type { Layer } from './layer.js'
 import { forkLeases, type LeaseTable, moveKey, noLeases, sealLeases } from './leaseTable.js'
 import { type KvLimits, limitsFrom } from './limits.js'
-import { type Checkpoint, checkpointChanges, type Versions } from './past.js'
+import { type Checkpoint, checkpointChanges, type KeyVersions } from './past.js'
 import { PersistentTree } from '../service/persistentTree.js'
 import { sizeOfResult } from './result.js'
 import { type Clients, forkClients, noClients, sealClients } from '../service/sessions.js'
@@ -27,7 +27,7 @@ import { emptyTree, pagesOf, pairsPerTimeSlice } from './tree.js'
  *  2. `keys` is the current state; every state from `compactRevision` to `revision` can be read;
  *  3. `history` holds the changes of each of these revisions, that of `compactRevision` included.
  */
-export interface KvStore extends Versions {
+export interface KvStore extends KeyVersions {
   readonly limits: KvLimits
   /** True since the log has set limits. Snapshots then hold them. */
   readonly areLimitsSet: boolean
@@ -51,7 +51,7 @@ export interface KvStore extends Versions {
 }
 
 /** A store that its only owner is changing. */
-export interface Draft extends Versions {
+export interface Draft extends KeyVersions {
   limits: KvLimits
   areLimitsSet: boolean
   historyId: HistoryId | null

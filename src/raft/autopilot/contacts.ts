@@ -9,7 +9,7 @@ import type { Contact } from './healing.js'
 /* What a leader learns about the other members by watching them over time. */
 
 /** A follower that answers. */
-export interface Watched {
+export interface WatchedFollower {
   readonly id: NodeId
   /** It has answered without a pause since this time. */
   readonly since: number
@@ -30,7 +30,7 @@ export const answering = (server: Server, now: number): ReadonlyArray<Progress> 
   followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && !hasLostPatience(heardAt, { server, now }))
 
 /** The followers that answer now. `before` is the result of the last call. */
-export const watch = (before: ReadonlyArray<Watched>, server: Server, now: number): ReadonlyArray<Watched> =>
+export const watch = (before: ReadonlyArray<WatchedFollower>, server: Server, now: number): ReadonlyArray<WatchedFollower> =>
   answering(server, now).map(({ id, matchIndex }) => {
     const known = before.find((other) => other.id === id)
     const due = known !== undefined && matchIndex < known.due.index ? known.due : { index: server.commitIndex, at: now }
@@ -38,7 +38,7 @@ export const watch = (before: ReadonlyArray<Watched>, server: Server, now: numbe
   })
 
 /** A follower whose disk hangs still answers heartbeats, and may lack only a few entries. It has not caught up. */
-export const contactsOf = (watched: ReadonlyArray<Watched>, server: Server, now: number): ReadonlyArray<Contact> =>
+export const contactsOf = (watched: ReadonlyArray<WatchedFollower>, server: Server, now: number): ReadonlyArray<Contact> =>
   followersOf(server).map((follower) => {
     const known = watched.find(({ id }) => id === follower.id)
     return {

@@ -7,7 +7,7 @@ import type { Run } from '../state/runs.js'
 import type { Server } from '../state/server.js'
 import { isFounder } from './bootstrap.js'
 import type { ClusterRecord } from './clusterRecord.js'
-import type { Watched } from './contacts.js'
+import type { WatchedFollower } from './contacts.js'
 import type { Mark } from './evidence.js'
 import { expelledAt } from './expulsion.js'
 import type { Healing, Repair } from './healing.js'
@@ -62,7 +62,7 @@ export type Phase =
   | {
       readonly _tag: 'Leading'
       readonly since: number
-      readonly watched: ReadonlyArray<Watched>
+      readonly watched: ReadonlyArray<WatchedFollower>
       readonly repair: Attempt<{ readonly of: Repair }>
     }
   /** An operator has removed it. That is the end. */

@@ -6,7 +6,7 @@ import { isDiskStalled } from '../rules/stalledDisk.js'
 import { voterSets } from '../state/configuration.js'
 import { leads } from '../state/server.js'
 import { hasElapsed, isOverdue } from '../waits.js'
-import { watch, type Watched } from './contacts.js'
+import { watch, type WatchedFollower } from './contacts.js'
 import { statusOfMember } from './discovery.js'
 import { dueIndex } from './evidence.js'
 import { failureTolerance } from './healing.js'
@@ -43,7 +43,7 @@ const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
   const due = dueIndex(marks, server, now)
   const votes = ({ id }: { readonly id: NodeId }): boolean => voterSets(server.log.configuration).flat().includes(id)
   const followers = watch(phase._tag === 'Leading' ? phase.watched : [], server, now).filter(votes)
-  const judge = ({ id, since }: Watched): Voter => {
+  const judge = ({ id, since }: WatchedFollower): Voter => {
     const status = statusOfMember(state, id)
     const { rank = ranks.wanted, stores = true, unreached = [] } = status ?? {}
     const reportedAt = state.heard.find((heard) => heard.status === status)?.at ?? now

@@ -51,13 +51,13 @@ export interface LeavingEvent {
   readonly purpose: Purpose
 }
 
-export type Answer = { readonly _tag: 'Wait' | 'Proceed' } | { readonly _tag: 'Transferring'; readonly to: NodeId }
+export type LeavingAnswer = { readonly _tag: 'Wait' | 'Proceed' } | { readonly _tag: 'Transferring'; readonly to: NodeId }
 
-type LeavingTransition = Transition<LeavingState, Tell | Answer>
+type LeavingTransition = Transition<LeavingState, Tell | LeavingAnswer>
 
 const staying: LeavingState = { _tag: 'Staying' }
-const wait: Answer = { _tag: 'Wait' }
-export const proceed: Answer = { _tag: 'Proceed' }
+const wait: LeavingAnswer = { _tag: 'Wait' }
+export const proceed: LeavingAnswer = { _tag: 'Proceed' }
 
 /** Settling and handing over take an election timeout each, and Raft notices the end of the second at a heartbeat. */
 const timeoutsOfPause = 3
@@ -78,7 +78,7 @@ const stepLeaving = (state: LeavingState, { _tag, purpose }: LeavingEvent, momen
   }
 }
 
-export const leavingProtocol: PureProtocol<LeavingState, LeavingEvent, Answer> = { owns: [], initial: staying, step: stepLeaving }
+export const leavingProtocol: PureProtocol<LeavingState, LeavingEvent, LeavingAnswer> = { owns: [], initial: staying, step: stepLeaving }
 
 /** A plan counts only in the term in which it was made. */
 const inThisLead = (state: LeavingState, server: Server): LeavingState =>

@@ -20,13 +20,13 @@ export type Past =
   /** The command must reach no leader after that of `term`. */
   | { readonly _tag: 'Suspect'; readonly since: number; readonly term: number }
 
-export interface Place {
+export interface LogPlace {
   readonly index: number
   readonly term: number
 }
 
 /** An entry with the key that this server has applied. It has the whole outcome, which the table may lack. */
-export interface Witnessed<E> extends Place {
+export interface Witnessed<E> extends LogPlace {
   /** The key surely stays until this log time. */
   readonly expiresAt: number
   readonly ending: () => E
@@ -37,11 +37,11 @@ interface Known<E> {
   readonly termOfWork: number | null
   readonly past: Past
   /** The entries of its former attempts, as far as leaders have named them. */
-  readonly appended: ReadonlyArray<Place>
+  readonly appended: ReadonlyArray<LogPlace>
   readonly witnessed: Witnessed<E> | null
 }
 
-export type Call<E> =
+export type KeyedCallState<E> =
   /** The attempt began in `term`. */
   | { readonly _tag: 'Attempting'; readonly known: Known<E>; readonly since: number; readonly term: number }
   /** `last` has ended the last attempt. */
@@ -59,7 +59,7 @@ export type Finding =
   /** Nothing has applied, and a later attempt would not help. */
   | { readonly _tag: 'Refused' }
   /** The leader has appended the command, but this server has not learned its outcome. */
-  | { readonly _tag: 'Appended'; readonly place: Place }
+  | { readonly _tag: 'Appended'; readonly place: LogPlace }
   | { readonly _tag: 'Unanswered' | 'Late' | 'UnknownKey' }
 
 export type CallEvent<E> =
@@ -82,16 +82,16 @@ export interface CallContext<E> {
   readonly indeterminate: E
 }
 
-type Step<E> = Transition<Call<E>, CallEffect<E>>
-type Attempting<E> = Extract<Call<E>, { readonly _tag: 'Attempting' }>
-type Waiting<E> = Extract<Call<E>, { readonly _tag: 'Waiting' }>
+type Step<E> = Transition<KeyedCallState<E>, CallEffect<E>>
+type Attempting<E> = Extract<KeyedCallState<E>, { readonly _tag: 'Attempting' }>
+type Waiting<E> = Extract<KeyedCallState<E>, { readonly _tag: 'Waiting' }>
 
 const unapplied: Past = { _tag: 'Unapplied' }
 
 export const beginCall = <E>(termOfWork: number | null, context: CallContext<E>): Step<E> =>
   attempt({ termOfWork, past: unapplied, appended: [], witnessed: null }, context)
 
-export const stepCall = <E>(call: Call<E>, event: CallEvent<E>, context: CallContext<E>): Step<E> => {
+export const stepCall = <E>(call: KeyedCallState<E>, event: CallEvent<E>, context: CallContext<E>): Step<E> => {
   if (call._tag === 'Ended') return [call, []]
   switch (event._tag) {
     case 'Attempted':

@@ -7,7 +7,7 @@ import { headOfNull } from './order.js'
  */
 
 /** The lines of a tree from the rank `start` on, and before the rank `end`. */
-export type Run = readonly [start: number, end: number]
+export type RankRun = readonly [start: number, end: number]
 
 /** The positions of the fields of an index in which a search needs a value, in rising order. */
 export type RequiredFields = ReadonlyArray<number>
@@ -29,8 +29,8 @@ const headsOf = (text: string): ReadonlyArray<string> => text.match(/[^\t]*\t/g)
  * The parts of a run whose entries have all required values, in the order of reading. Entries with the same first
  * fields are taken or skipped together, and so is a branch of the tree without any null.
  */
-export function* runsWithValues(entries: Lines, [start, end]: Run, required: RequiredFields, isReversed: boolean): Generator<Run, void> {
-  let rest: Run = [start, end]
+export function* runsWithValues(entries: Lines, [start, end]: RankRun, required: RequiredFields, isReversed: boolean): Generator<RankRun, void> {
+  let rest: RankRun = [start, end]
   while (rest[0] < rest[1]) {
     const entry = required.length === 0 ? undefined : findNull(entries, rest, isReversed)
     if (entry === undefined) break
@@ -43,7 +43,7 @@ export function* runsWithValues(entries: Lines, [start, end]: Run, required: Req
     // Without a missing value, the gap is an empty one at the far end of the entries that begin as this one does.
     const far = isReversed ? above(nulls) : above(prefix)
     const [from, to] = missing === undefined ? [rank(far), rank(far)] : [rank(nulls), rank(above(nulls))]
-    const taken: Run = isReversed ? [to, rest[1]] : [rest[0], from]
+    const taken: RankRun = isReversed ? [to, rest[1]] : [rest[0], from]
     if (taken[0] < taken[1]) yield taken
     rest = isReversed ? [start, from] : [to, end]
   }
@@ -53,7 +53,7 @@ export function* runsWithValues(entries: Lines, [start, end]: Run, required: Req
 const nullMark = `\t${headOfNull}`
 
 /** The first entry of a run that may have a null, in the order of reading. */
-const findNull = (node: Lines, [start, end]: Run, isReversed: boolean): string | undefined => {
+const findNull = (node: Lines, [start, end]: RankRun, isReversed: boolean): string | undefined => {
   if (end <= 0 || start >= node.size || !hasNull(node)) return undefined
   const inOrder = <T>(items: T[]): T[] => (isReversed ? items.reverse() : items)
   if (node.children === null) return inOrder(linesOf(node.text).slice(Math.max(0, start), end)).find((line) => line.includes(nullMark))

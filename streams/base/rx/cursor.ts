@@ -10,7 +10,7 @@ import { IterableObservable } from './iterable.js'
 export type Step<T> = { readonly value: T } | 'skipped' | 'idle' | 'ended'
 
 /** The one who reads a cursor. */
-export interface Reader {
+export interface CursorReader {
   /** Says that a step may give something now. */
   readonly wake: () => void
   /** Takes one step at once, outside of the time slices. The reader must be waiting. */
@@ -22,7 +22,7 @@ export interface Reader {
 }
 
 /** Opens a cursor, and returns the function that makes its next step. If that throws, the stream fails. */
-export type Cursor<T> = (reader: Reader) => () => Step<T>
+export type Cursor<T> = (reader: CursorReader) => () => Step<T>
 
 const maxTimeSliceMs = 4
 /** Virtual time stands still during a time slice. */
@@ -90,7 +90,7 @@ const readWithValve = <T>(cursor: Cursor<T>, subscriber: Subscriber<T>, schedule
 const read = <T>(
   cursor: Cursor<T>,
   observer: Observer<T>,
-  { lifetime, isWaiting, scheduler }: Pick<Reader, 'lifetime' | 'isWaiting'> & { readonly scheduler: SchedulerLike },
+  { lifetime, isWaiting, scheduler }: Pick<CursorReader, 'lifetime' | 'isWaiting'> & { readonly scheduler: SchedulerLike },
 ): { readonly run: () => void; readonly wake: () => void } => {
   const now = wallNowOf(scheduler)
   let turn: Subscription | undefined

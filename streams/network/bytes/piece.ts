@@ -21,7 +21,7 @@ export const numbersPerSecond = 1_000_000
 export const maxLateness = 5 * numbersPerSecond
 
 /** The way from one run of a server to another server. */
-export interface Link {
+export interface ByteLink {
   readonly isSealed: boolean
   readonly cluster: string
   readonly from: NodeId
@@ -29,20 +29,20 @@ export interface Link {
 }
 
 /** The place of a piece among those of its run. */
-export interface Place {
+export interface FragmentPlace {
   readonly number: number
   readonly index: number
   readonly count: number
 }
 
-export interface Piece extends Link, Place {
+export interface Piece extends ByteLink, FragmentPlace {
   /** The first bytes of the header, which all pieces of a link share. */
   readonly link: Buffer
   readonly header: Buffer
   readonly body: Buffer
 }
 
-export const linkBytes = ({ isSealed, cluster, from, to }: Link, nonce: Uint8Array): Buffer => {
+export const linkBytes = ({ isSealed, cluster, from, to }: ByteLink, nonce: Uint8Array): Buffer => {
   const names = [cluster, from, to].map((name) => String.fromCharCode(name.length) + name)
   return Buffer.concat([
     Buffer.from(magic + String.fromCharCode(isSealed ? formats.sealed : formats.plain) + names.join(''), 'latin1'),
@@ -52,7 +52,7 @@ export const linkBytes = ({ isSealed, cluster, from, to }: Link, nonce: Uint8Arr
 
 export const headerLength = (link: Buffer): number => link.length + placeBytes
 
-export const headerOf = (link: Buffer, { number, index, count }: Place): Buffer => {
+export const headerOf = (link: Buffer, { number, index, count }: FragmentPlace): Buffer => {
   const header = Buffer.allocUnsafe(headerLength(link))
   const at = header.writeBigUInt64BE(BigInt(number), link.copy(header))
   header.writeUInt32BE(count, header.writeUInt32BE(index, at))

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { joinIntoCopy } from '../../../src/bytes.js'
-import type { Place } from './piece.js'
+import type { FragmentPlace } from './piece.js'
 
 /*
  * An entry of the log cannot be split, so Raft could only send all pieces of a long message again, and would lose one
@@ -73,7 +73,7 @@ export class Reassembly<L extends Link> {
   }
 
   /** True if an unfinished parcel waits for this piece. */
-  lacks(link: L, place: Place): boolean {
+  lacks(link: L, place: FragmentPlace): boolean {
     return this.find(link, place)?.bodies.has(place.index) === false
   }
 
@@ -83,7 +83,7 @@ export class Reassembly<L extends Link> {
   }
 
   /** Returns the parcel that this piece completes, or null. */
-  add(link: L, place: Place, body: Uint8Array, now: number): Uint8Array | null {
+  add(link: L, place: FragmentPlace, body: Uint8Array, now: number): Uint8Array | null {
     const { number, index, count } = place
     if (count === 1) return body
     let parcel = this.find(link, place)
@@ -121,7 +121,7 @@ export class Reassembly<L extends Link> {
     })
   }
 
-  private find(link: L, { number, index, count }: Place): Unfinished<L> | undefined {
+  private find(link: L, { number, index, count }: FragmentPlace): Unfinished<L> | undefined {
     return this.unfinished.find((one) => one.link === link && one.first === number - index && one.count === count)
   }
 

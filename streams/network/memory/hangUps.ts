@@ -1,6 +1,6 @@
 import type { Run } from '../../../src/raft/state/runs.js'
 import { Ends } from '../ends.js'
-import { type Link, passes, type Ports, type GroupEndpoint } from './ports.js'
+import { type MemoryLink, passes, type Ports, type GroupEndpoint } from './ports.js'
 
 /**
  * Simulates the connections that servers see of each other. This network has none, so each pair gets two for a moment,
@@ -10,7 +10,7 @@ export class HangUps {
   /** `notifyEnded` notifies the group of `link.from` that the process of `link.to` has ended. */
   constructor(
     private readonly ports: Ports,
-    private readonly notifyEnded: (link: Link, group: number) => void,
+    private readonly notifyEnded: (link: MemoryLink, group: number) => void,
   ) {}
 
   /** The process at `left` has ended. The servers that it reached see it; a cut network closes nothing. */

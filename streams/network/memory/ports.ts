@@ -8,7 +8,7 @@ import type { Faults } from './faults.js'
 /** A machine's port in the network. It stays when its servers leave. */
 export interface Port {
   readonly id: NodeId
-  readonly links: Map<string, Link>
+  readonly links: Map<string, MemoryLink>
   /** By group. */
   readonly endpoints: Map<number, GroupEndpoint>
   isolated: boolean
@@ -28,7 +28,7 @@ export interface GroupEndpoint {
 }
 
 /** One direction between two servers. */
-export interface Link {
+export interface MemoryLink {
   readonly from: Port
   readonly to: Port
   cut: boolean
@@ -50,7 +50,7 @@ export interface Link {
  * is `Unreachable`.
  */
 export interface Parcel {
-  readonly link: Link
+  readonly link: MemoryLink
   readonly group: number
   readonly message: Message | null
   readonly ended?: true
@@ -63,7 +63,7 @@ export interface Parcel {
   readonly resets: number
 }
 
-export const passes = ({ cut, from, to }: Link): boolean => !cut && !from.isolated && !to.isolated
+export const passes = ({ cut, from, to }: MemoryLink): boolean => !cut && !from.isolated && !to.isolated
 
 /** All ports by name. A port is made when its name is first used. */
 export class Ports {
@@ -85,11 +85,11 @@ export class Ports {
     return endpoint
   }
 
-  link(from: string, to: string): Link {
+  link(from: string, to: string): MemoryLink {
     return this.linkFrom(this.port(from), to)
   }
 
-  linkFrom(from: Port, to: string): Link {
+  linkFrom(from: Port, to: string): MemoryLink {
     let link = from.links.get(to)
     if (link === undefined) {
       link = { from, to: this.port(to), cut: false, inFlight: 0, delayed: 0, lastDueMs: 0, notified: new Set(), slowMs: null, resets: 0 }

@@ -5,7 +5,7 @@ import type { Run } from '../../../src/raft/state/runs.js'
 import type { NetworkEvent } from '../network.js'
 import { changedFaults } from './options.js'
 import { areFaults, Fates, type Faults, noFaults } from './faults.js'
-import { type Link, type Parcel, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
+import { type MemoryLink, type Parcel, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
 import type { StatsDraft } from './stats.js'
 
 export interface TransitOptions {
@@ -46,7 +46,7 @@ export class Transit {
   }
 
   /** Loses the messages in flight and notifies every group of their sender. */
-  reset(link: Link): void {
+  reset(link: MemoryLink): void {
     link.resets++
     for (const group of link.from.endpoints.keys()) this.notifySender(link, group)
   }
@@ -58,7 +58,7 @@ export class Transit {
     for (const parcel of parcels) this.deliver(parcel)
   }
 
-  private sendThroughFaults(link: Link, from: GroupEndpoint, message: Message): void {
+  private sendThroughFaults(link: MemoryLink, from: GroupEndpoint, message: Message): void {
     let copies = 0
     for (const { delayMs, isOvertaken, isSlowed } of this.fates.copies(this.faults, link.slowMs)) {
       if (isSlowed) this.stats.slowed++
@@ -71,7 +71,7 @@ export class Transit {
     if (copies === 0) this.stats.lost++
   }
 
-  private enter(link: Link, from: GroupEndpoint, message: Message, delayMs: number, isOvertaken: boolean): boolean {
+  private enter(link: MemoryLink, from: GroupEndpoint, message: Message, delayMs: number, isOvertaken: boolean): boolean {
     const { group, incarnation } = from
     if (link.inFlight >= this.options.maxInFlight) {
       this.stats.overflowed++
@@ -148,7 +148,7 @@ export class Transit {
    * Notifies a group of the sender that the process of the receiver has ended: after the last messages of that process,
    * and later if the link is slow.
    */
-  notifyEnded(link: Link, group: number): void {
+  notifyEnded(link: MemoryLink, group: number): void {
     const parcel: Parcel = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
     const now = this.options.scheduler.now()
     const { slowMs, lastDueMs } = this.ports.linkFrom(link.to, link.from.id)
@@ -157,7 +157,7 @@ export class Transit {
     else this.at(dueMs, now, parcel)
   }
 
-  private notifySender(link: Link, group: number): void {
+  private notifySender(link: MemoryLink, group: number): void {
     if (link.notified.has(group)) return
     link.notified.add(group)
     this.nextTurn({ link, group, message: null, incarnation: null, run: null, delayed: false, resets: 0 })

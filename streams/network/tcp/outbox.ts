@@ -19,7 +19,7 @@ export interface OutboxLimits {
 }
 
 /** Frames that leave in one write. */
-export interface Batch {
+export interface FrameBatch {
   readonly frames: number
   readonly bytes: Uint8Array
 }
@@ -85,7 +85,7 @@ export class Outbox {
   }
 
   /** Takes the next frames, enough for one large write; null if the queue is empty. */
-  take(): Batch | null {
+  take(): FrameBatch | null {
     if (this.lanes.size === 0) return null
     const packed: Framed[] = []
     const framed: Framed[] = []
@@ -151,7 +151,7 @@ const beginsShort = ({ messages, taken }: Lane): boolean => taken < messages.len
 const framedByteLength = (message: Message): number => messageHeaderBytes + messageByteLength(message)
 
 /** `byteLength` is that of all messages with their headers, and without the header of the packed frame. */
-const batchOf = (packed: ReadonlyArray<Framed>, framed: ReadonlyArray<Framed>, byteLength: number): Batch => {
+const batchOf = (packed: ReadonlyArray<Framed>, framed: ReadonlyArray<Framed>, byteLength: number): FrameBatch => {
   const isPacked = packed.length > 0
   const target = Buffer.allocUnsafe(byteLength + (isPacked ? frameHeaderBytes : 0))
   const packedBytes = packed.reduce((sum, { bytes }) => sum + packedHeaderBytes + bytes, 0)

@@ -1,5 +1,5 @@
 import type { either } from 'fp-ts'
-import { type BadBytes, Reader, Writer } from '../../../src/products/kv/bytes.js'
+import { type BadBytes, KvReader, Writer } from '../../../src/products/kv/bytes.js'
 import { array, ascii, type Codec, nullable, oneOf, tagged } from '../../../src/products/kv/codec.js'
 import { resultCodec } from '../../../src/products/kv/resultCodec.js'
 import { isFailure, type KvFailure, type KvReply } from './reply.js'
@@ -55,7 +55,7 @@ export const encodeRequests = (requests: ReadonlyArray<Uint8Array>): Uint8Array 
  * not checked.
  */
 export const decodeRequests = (bytes: Uint8Array, max: number): either.Either<BadBytes, ReadonlyArray<Uint8Array>> => {
-  const reader = new Reader(bytes)
+  const reader = new KvReader(bytes)
   const count = reader.number()
   if (count > max) reader.fail(`a batch has at most ${max} requests, not ${count}`)
   const requests: Uint8Array[] = []
@@ -83,6 +83,6 @@ export const encodeReplies = (replies: ReadonlyArray<KvReply>): Uint8Array => {
 }
 
 export const decodeReplies = (bytes: Uint8Array): either.Either<BadBytes, ReadonlyArray<KvReply>> => {
-  const reader = new Reader(bytes)
+  const reader = new KvReader(bytes)
   return reader.done(repliesCodec.read(reader))
 }

@@ -2,7 +2,7 @@ import type { either } from 'fp-ts'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { requestUserCodec } from '../../../src/products/kv/auth/codec.js'
 import type { RequestUser } from '../../../src/products/kv/auth/commands.js'
-import { type BadBytes, Reader, Writer } from '../../../src/products/kv/bytes.js'
+import { type BadBytes, KvReader, Writer } from '../../../src/products/kv/bytes.js'
 import { ascii, bytes, type Codec, nullable, tagged } from '../../../src/products/kv/codec.js'
 import type { Membership } from '../../server/contract/membershipRequest.js'
 
@@ -65,6 +65,6 @@ export const encodeQuestion = (question: Question): Uint8Array => {
 
 /** The question in these bytes, or what is wrong with them. It never throws. */
 export const decodeQuestion = (asked: Uint8Array): either.Either<BadBytes, Question> => {
-  const reader = new Reader(asked)
+  const reader = new KvReader(asked)
   return reader.done(questionCodec.read(reader))
 }

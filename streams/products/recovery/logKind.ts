@@ -1,5 +1,5 @@
 import { from, map, mergeMap, type Observable, of } from 'rxjs'
-import { Reader } from '../../../src/products/kv/bytes.js'
+import { KvReader } from '../../../src/products/kv/bytes.js'
 import { decodeRequest } from '../../../src/products/kv/requestCodec.js'
 import { readVersion } from '../../../src/products/kv/snapshot.js'
 import type { Log } from '../../../src/raft/state/log.js'
@@ -26,7 +26,7 @@ export const kindIn = ({ path, snapshots, recovered: { snapshot, log } }: OpenDi
 
 const kindOfSnapshot = (beginning: Uint8Array): LogKind => {
   if (/\{"format":\d+,"appliedIndex":\d+,/.test(Buffer.from(beginning).toString('latin1'))) return 'Store'
-  const version = readVersion(new Reader(beginning))
+  const version = readVersion(new KvReader(beginning))
   return version._tag === 'Left' && version.left._tag === 'NoSnapshot' ? 'Other' : 'KeyValue'
 }
 

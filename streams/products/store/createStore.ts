@@ -27,7 +27,7 @@ import { type LazyQueries, lazyQueries, type StoreQueries } from './read/queries
 import { createStoreReader, type StoreReader } from './read/storeReader.js'
 import { createReplicatedStore, type ReplicatedStore } from './replicated.js'
 import type { ActivationApi } from './versions/activation.js'
-import { manageVersions, type Versions } from './versions/versions.js'
+import { manageVersions, type StoreVersions } from './versions/versions.js'
 import type { StoreWiring } from './wiring.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
@@ -156,7 +156,7 @@ interface Parts {
   readonly tuned: TunedStore
   readonly replicated: ReplicatedStore
   readonly requests: CatchUp
-  readonly versions: Versions
+  readonly versions: StoreVersions
   readonly commands: Commands
 }
 
@@ -169,7 +169,7 @@ const requestsOf = ({ raft, machine, writes }: ReplicatedStore): CatchUp =>
     isRestoring: machine.isRestoring,
   })
 
-const versionsOf = ({ tuned, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): Versions => {
+const versionsOf = ({ tuned, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): StoreVersions => {
   const { raft, state$, code, machine, trialCache } = replicated
   const { store$ } = machine
   return manageVersions({ ...tuned, ...requests, raft, state$, rootReducer: code.rootReducer, store$, trialCache, abstains })

@@ -5,7 +5,7 @@ import type { ReplicaHealth } from '../health.js'
 import type { TunedReplica } from '../options.js'
 
 /** What decides who may use the command line at a replica. */
-export interface Access {
+export interface AdminAccess {
   readonly id: NodeId
   /** True if the port demands a secret or a certificate. */
   readonly isProtected: boolean
@@ -15,7 +15,7 @@ export interface Access {
 export const accessOf = (
   { id, secret, tls }: Pick<TunedReplica, 'id' | 'secret' | 'tls'>,
   { voters, learners }: Pick<ReplicaHealth, 'voters' | 'learners'>,
-): Access => ({
+): AdminAccess => ({
   id,
   isProtected: Boolean(secret ?? tls),
   members: [...voters, ...learners],
@@ -27,7 +27,7 @@ export const accessOf = (
  * A replica that knows no members yet takes only its own certificate.
  */
 export const denialOf = (
-  { id, isProtected, members }: Access,
+  { id, isProtected, members }: AdminAccess,
   host: string,
   mayBe: (peer: NodeId) => boolean,
 ): HandshakeRejection | null => {

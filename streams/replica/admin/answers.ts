@@ -11,7 +11,7 @@ export interface Caller {
   readonly log: (action: string) => void
 }
 
-export type Answer<Tag extends Request['_tag']> = (request: RequestOf<Tag>, caller: Caller) => Ending | Promise<Ending>
+export type AdminHandler<Tag extends Request['_tag']> = (request: RequestOf<Tag>, caller: Caller) => Ending | Promise<Ending>
 
 /** The requests that a replica answers. */
-export type Answers = { readonly [Tag in Request['_tag']]?: Answer<Tag> }
+export type Answers = { readonly [Tag in Request['_tag']]?: AdminHandler<Tag> }

@@ -27,7 +27,7 @@ export interface Member {
   } | null
 }
 
-export interface Verdict {
+export interface HealthVerdict {
   readonly health: 'Healthy' | 'Degraded' | 'Unavailable' | 'Unknown'
   readonly summary: string
   /** What is wrong, with the worst first. */
@@ -80,7 +80,7 @@ export interface Overview extends Figures {
   readonly cluster: string | null
   /** When a replica has last answered; null if none ever has. */
   readonly at: number | null
-  readonly verdict: Verdict
+  readonly verdict: HealthVerdict
   /** A sentence about refused commands. They do not affect the verdict, because any page can cause them. */
   readonly refusals: string | null
   /** The newest comes first. They outlast the counters of a replica that restarts, and do not affect the verdict. */

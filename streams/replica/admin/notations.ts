@@ -2,7 +2,7 @@ import { childOf } from '../../../src/values/childOf.js'
 import { escapeKey, toJson } from '../../../src/values/json.js'
 import { isRecord, tablesOfSlice } from '../../../src/values/state.js'
 import type { Caller } from './answers.js'
-import type { Range, Shown } from './protocol.js'
+import type { AdminRange, Shown } from './protocol.js'
 
 /** How a kind of state is written as JSON for an operator. */
 export interface Notation {
@@ -10,7 +10,7 @@ export interface Notation {
   readonly toPlain: (value: unknown) => unknown
   readonly piecesOf: (value: unknown) => Iterable<string>
   /** Writes the rows of a table. It returns null for any other value. Only a store has tables. */
-  readonly showTable?: (value: unknown, range: Range, write: Caller['write']) => Promise<Shown['page']> | null
+  readonly showTable?: (value: unknown, range: AdminRange, write: Caller['write']) => Promise<Shown['page']> | null
 }
 
 /** It is read like a record. A copy of a large one would block the replica. */

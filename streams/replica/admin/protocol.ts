@@ -47,7 +47,7 @@ const Range = t.partial({
   limit: orNull(t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0, 'a number of rows')),
   reverse: t.boolean,
 })
-export type Range = t.TypeOf<typeof Range>
+export type AdminRange = t.TypeOf<typeof Range>
 
 export const Request = t.union(
   [

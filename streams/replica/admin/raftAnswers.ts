@@ -11,7 +11,7 @@ import type { ScanMembers } from '../../server/scanRaft.js'
 import { transferSentence } from '../../sinks/leadershipTransfer.js'
 import { isInFlight, membershipFailure } from '../../sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
-import type { Answer, Answers, Caller } from './answers.js'
+import type { AdminHandler, Answers, Caller } from './answers.js'
 import { commandsVersionOf } from './commandsVersion.js'
 import { follow } from './follow.js'
 import { keepLastErrors } from './lastErrors.js'
@@ -131,7 +131,7 @@ const failed = (reason: string, message: string): Ending => {
 }
 
 const transferring =
-  (replica: Administered): Answer<'Transfer'> =>
+  (replica: Administered): AdminHandler<'Transfer'> =>
   async ({ to }, { log }) => {
     const other = notLeading(replica)
     if (other !== null) return other
@@ -148,7 +148,7 @@ const transferring =
 
 /** Each stage is a line of output. If the caller leaves, the change goes on. */
 const changingMembers =
-  (replica: Administered): Answer<'ChangeMembers'> =>
+  (replica: Administered): AdminHandler<'ChangeMembers'> =>
   async ({ change }, { signal, write, log }) => {
     const other = notLeading(replica)
     if (other !== null) return other
@@ -165,7 +165,7 @@ const changingMembers =
   }
 
 /** A backup passes through the memory, so a replica makes one at a time. */
-const backingUp = (replica: Administered): Answer<'Backup'> => {
+const backingUp = (replica: Administered): AdminHandler<'Backup'> => {
   let isRunning = false
   const send = async ({ signal, write, log }: Caller): Promise<Ending> => {
     log('takes a backup')

@@ -7,8 +7,8 @@ import { frameOf, frameType } from '../../network/tcp/frame.js'
 import type { HandshakeRejection } from '../../network/tcp/refusal.js'
 import type { AdmitAdmin } from '../../network/tcp/options.js'
 import { messageOf } from '../../storage/disk/errors.js'
-import { type Access, denialOf } from './access.js'
-import type { Answer, Answers, Caller } from './answers.js'
+import { type AdminAccess, denialOf } from './access.js'
+import type { AdminHandler, Answers, Caller } from './answers.js'
 import { decodedFrame, type Frame, framesOf } from './frames.js'
 import { adminFrame, type Ending, isChange, keepAliveMs, maxRequestBytes, refused, Request, unknown, type Welcome } from './protocol.js'
 
@@ -19,7 +19,7 @@ export const stallMs = 60_000
 export interface AdminOptions {
   readonly welcome: Pick<Welcome, 'id' | 'cluster'>
   readonly slackMs?: () => number
-  readonly access: () => Access
+  readonly access: () => AdminAccess
   readonly answers: Answers
   /** The ending of a request that `answers` lacks. Default: that of a replica without a store. */
   readonly otherwise?: Ending
@@ -112,7 +112,7 @@ const noStore = refused(
 /** It never rejects: no request ends a replica. */
 const answered = async (request: Request | null, caller: Caller, { answers, otherwise = noStore }: AdminOptions): Promise<Ending> => {
   if (request === null) return refused('NotUnderstood', 'The replica does not know this request: use the command of its release.')
-  const answer = answers[request._tag] as Answer<Request['_tag']> | undefined
+  const answer = answers[request._tag] as AdminHandler<Request['_tag']> | undefined
   if (answer === undefined) return otherwise
   try {
     return await answer(request, caller)

@@ -24,7 +24,7 @@ import { repeatAfter } from '../../base/rx/repeating.js'
 import type { RaftOptions } from '../../server/options/options.js'
 import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'
-import { founder, names, type Site, siteOf } from './site.js'
+import { founder, names, type TabResources, tabResourcesOf } from './site.js'
 
 /** The options that `joinTabs` has for the server of this tab. Give all of them to `createRaft` or `createStore`. */
 export type TabOptions = Pick<RaftOptions, 'id' | 'network' | 'storage'> &
@@ -63,11 +63,11 @@ const raftOf = (server: TabServer): TabRaft => ('raft' in server ? server.raft :
  */
 export const joinTabs = <S extends TabServer>(site: string, make: (tab: TabOptions) => S): Observable<S> => {
   check({ site, make }, { site: text, make: fn })
-  return joinSite(siteOf(site), make)
+  return joinSite(tabResourcesOf(site), make)
 }
 
 /** The same on any site, such as one in a test. */
-export const joinSite = <S extends TabServer>(site: Site, make: (tab: TabOptions) => S): Observable<S> => {
+export const joinSite = <S extends TabServer>(site: TabResources, make: (tab: TabOptions) => S): Observable<S> => {
   const { network, storage, scheduler } = site
 
   /** Starts the server `id`. `ours` is the one of this tab: null if that is the one. */

@@ -16,7 +16,7 @@ export const names: ReadonlyArray<string> = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6',
 export const founder = names[0]!
 
 /** The resources that the tabs of a site share, as one tab sees them. */
-export interface Site {
+export interface TabResources {
   /** Emits the state of the lock `name`, which one tab can have. It is held while it is subscribed to. */
   readonly locked: (name: string) => Observable<Lock>
   /** The locks that tabs hold now. Completes. */
@@ -45,7 +45,7 @@ interface Memory {
 const isVisible = (page: Page): boolean => page.visibilityState === 'visible'
 
 /** The site in this browser. */
-export const siteOf = (site: string): Site => {
+export const tabResourcesOf = (site: string): TabResources => {
   const { document: page, sessionStorage: memory } = globalThis as unknown as { readonly document?: Page; readonly sessionStorage?: Memory }
   const prefix = `${site} `
   const key = `rxraft ${site}`

@@ -4,7 +4,7 @@ import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Signal, whenAborted } from '../../base/abort.js'
-import type { Reader, Step } from '../../base/rx/cursor.js'
+import type { CursorReader, Step } from '../../base/rx/cursor.js'
 import type { Latest } from '../../base/rx/hotInternals.js'
 import type { ReadEnding } from '../../sinks/reading.js'
 import type { Snapshot } from '../../storage/storage.js'
@@ -62,7 +62,7 @@ export class LogCursor<T, State extends Pick<Snapshot, 'index'> = Snapshot> {
 
   constructor(
     private readonly sources: LogSources,
-    private readonly reader: Reader,
+    private readonly reader: CursorReader,
     private readonly reading: LogReading<T, State>,
   ) {
     const { first, after, signal, firstState$ } = reading

@@ -1,7 +1,7 @@
 import { concat, defer, EMPTY, exhaustMap, ignoreElements, map, type Observable, of, takeWhile, timer } from 'rxjs'
 import { holdProtocol, holdsProposals } from '../../../src/raft/beside/holding.js'
 import {
-  type Answer,
+  type LeavingAnswer,
   holdsOwnProposals,
   isTransferring,
   leavingProtocol,
@@ -20,7 +20,7 @@ export interface Holding extends Protocol {
   /** Begins the hold ahead of `holdProposals`. */
   readonly announce: (purpose: Purpose) => void
   /** Holds new proposals, and answers once, when those in flight have ended. */
-  readonly holdProposals: (purpose: Purpose) => Observable<Answer>
+  readonly holdProposals: (purpose: Purpose) => Observable<LeavingAnswer>
   /** Ends the hold of a transfer that has failed. */
   readonly endTransfer: (purpose: Purpose) => void
   /** Hands over if the change that Raft has just refused was a resignation, for which the followers hold. */

@@ -1,5 +1,5 @@
 import { concat, defer, EMPTY, ignoreElements, type Observable, takeUntil, timer } from 'rxjs'
-import type { Answer, Purpose } from '../../../src/raft/beside/leaving.js'
+import type { LeavingAnswer, Purpose } from '../../../src/raft/beside/leaving.js'
 import type { ServerContext, Wiring } from '../contract/wiring.js'
 import type { LeaderWork } from '../life/leaderWork.js'
 import { settle } from '../life/settle.js'
@@ -35,7 +35,7 @@ export const leave = (
   purpose: Purpose,
   calls$: Observable<unknown>,
   isUrgent = false,
-): Observable<Answer> => {
+): Observable<LeavingAnswer> => {
   const leaderWork$ = defer(() => {
     if (purpose._tag === 'Close') return settle(work.isAwaited, scheduler)
     work.pause(purpose)

@@ -12,7 +12,7 @@ import { type Keep, keeper } from './keeper.js'
 import { segmentFile, segmentsAmong } from './layout.js'
 import { decodeSegmentHeader } from './payload.js'
 import { readRecord } from './record.js'
-import { type Damage, type Ending, headerOrigin, judge, type Progress, replay, type Replayed, startOf } from './replay.js'
+import { type Damage, type Ending, headerOrigin, judge, type SegmentProgress, replay, type Replayed, startOf } from './replay.js'
 
 /** The end of the log, as it was read: the last segment that holds anything. */
 export interface LogEnd {
@@ -106,7 +106,7 @@ const readSegments = (
 interface ReadSegment {
   readonly fd: number
   readonly bytes: Buffer
-  readonly progress: Progress
+  readonly progress: SegmentProgress
   readonly ending: Ending
 }
 
@@ -119,7 +119,7 @@ const replayBytes = 128 << 10
  * Reads block by block, so that other work gets a turn between two blocks. `durable` is null if another segment
  * follows.
  */
-const readSegment = (handles: Handles, path: string, start: Progress, keep: Keep, durable: number | null): Observable<ReadSegment> =>
+const readSegment = (handles: Handles, path: string, start: SegmentProgress, keep: Keep, durable: number | null): Observable<ReadSegment> =>
   handles.openDurable(path, constants.O_RDWR).pipe(
     mergeMap((fd) => sizeOf(handles, fd).pipe(map((size) => ({ fd, bytes: Buffer.allocUnsafeSlow(size) })))),
     mergeMap(({ fd, bytes }) =>

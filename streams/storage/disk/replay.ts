@@ -14,7 +14,7 @@ export interface Replayed extends State {
 }
 
 /** The progress of reading a segment. */
-export interface Progress {
+export interface SegmentProgress {
   readonly segment: number
   readonly identity: Identity
   /** The state after the last complete write; null before the header of the first segment. */
@@ -37,7 +37,7 @@ export interface Damage {
 }
 
 /** Begins to read `segment`. `whole` is the state after the segments before it. */
-export const startOf = (segment: number, identity: Identity, whole: Replayed | null): Progress => ({
+export const startOf = (segment: number, identity: Identity, whole: Replayed | null): SegmentProgress => ({
   segment,
   identity,
   whole,
@@ -59,7 +59,7 @@ export const headerOrigin = originOf(['rxraft log'])
  * Reads further while good records follow. `bytes` is the part of the segment that was read so far, from its start.
  * `keep` copies a payload out of it.
  */
-export const replay = (bytes: Buffer, progress: Progress, keep: Keep): either.Either<Damage, Progress> => {
+export const replay = (bytes: Buffer, progress: SegmentProgress, keep: Keep): either.Either<Damage, SegmentProgress> => {
   const origin = segmentOrigin(progress.identity, progress.segment)
   let { whole, wholeFrom, wholeTo, state, at, highest } = progress
   for (;;) {
@@ -100,7 +100,7 @@ export type Ending =
  *  - another segment follows (then `durable` is null), or
  *  - the durable marker says that the next write was on disk (`durable` is the number of such a write).
  */
-export const judge = (bytes: Buffer, progress: Progress, durable: number | null): either.Either<Damage, Ending> => {
+export const judge = (bytes: Buffer, progress: SegmentProgress, durable: number | null): either.Either<Damage, Ending> => {
   const { segment, identity, whole, wholeTo, at } = progress
   if (whole === null) return either.left({ offset: at, what: 'no header of a log stands there' })
   const next = whole.write + 1

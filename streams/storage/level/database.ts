@@ -4,12 +4,12 @@ import { resolve } from 'node:path'
 import { concatMap, defer, from, ignoreElements, Observable, switchMap, toArray } from 'rxjs'
 import { Leaving } from '../../base/rx/leaving.js'
 import { directoryMode } from '../disk/handles.js'
-import type { RecordWrite, Range, Records } from '../records/records.js'
+import type { RecordWrite, RecordRange, Records } from '../records/records.js'
 
 type Database = ClassicLevel<string, Uint8Array>
 type Operation = { readonly type: 'put'; readonly key: string; readonly value: Uint8Array } | { readonly type: 'del'; readonly key: string }
 
-const isWithin = (key: string, { from, to }: Range): boolean => from <= key && key < to
+const isWithin = (key: string, { from, to }: RecordRange): boolean => from <= key && key < to
 
 /** LevelDB removes single keys. `stored` has those of all ranges. Of several changes to a key, the last one counts. */
 const operationsOf = (changes: ReadonlyArray<RecordWrite>, stored: ReadonlyArray<string>): Operation[] => {

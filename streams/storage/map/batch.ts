@@ -1,10 +1,10 @@
-import type { Range, RecordWrite } from '../records/records.js'
+import type { RecordRange, RecordWrite } from '../records/records.js'
 import type { KeyRange, MapBatch } from './orderedMap.js'
 
 /** The key of a record in a map. Collations ignore spaces and signs, or order them in ways of their own. */
 export const keyInMap = (key: string): string => key.replaceAll(' ', '').replace('~', 'z')
 
-export const rangeInMap = ({ from, to }: Range): KeyRange => ({ from: keyInMap(from), to: keyInMap(to) })
+export const rangeInMap = ({ from, to }: RecordRange): KeyRange => ({ from: keyInMap(from), to: keyInMap(to) })
 
 /** Changes that follow each other, as removals and then rows. So a map needs only one statement for each of the two. */
 export const batchOf = (changes: ReadonlyArray<RecordWrite>): Pick<MapBatch, 'remove' | 'put'> => {

@@ -27,7 +27,7 @@ import { type Awaitable, awaited } from '../../base/rx/awaited.js'
 import { serialQueues } from '../disk/serialQueue.js'
 import { damagedIn } from '../records/errors.js'
 import { putJson, unsealJson } from '../records/record.js'
-import type { Range, Records, RecordWrite } from '../records/records.js'
+import type { RecordRange, Records, RecordWrite } from '../records/records.js'
 import { drawnName } from '../records/recordsStorage.js'
 import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
@@ -110,7 +110,7 @@ export class MapRecords implements Records {
     ).pipe(toArray())
   }
 
-  within(range: Range): Observable<ReadonlyArray<unknown>> {
+  within(range: RecordRange): Observable<ReadonlyArray<unknown>> {
     return this.read(rangeInMap(range))
   }
 

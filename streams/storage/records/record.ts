@@ -4,7 +4,7 @@ import { crc32 } from '../../../src/crc32.js'
 import { Incarnation, LogIndex, NodeId, SnapshotRef, Term } from '../../../src/raft/ids.js'
 import { Configuration } from '../../../src/raft/state/configuration.js'
 import { WithStarts } from '../../../src/raft/state/termStarts.js'
-import { writeU32, writeU64, Reader } from '../../wire/bytes.js'
+import { writeU32, writeU64, WireReader } from '../../wire/bytes.js'
 import { json, utf8 } from '../../wire/codec.js'
 import type { RecordWrite } from './records.js'
 
@@ -37,7 +37,7 @@ export const put = (key: string, { write, payload }: Sealed): RecordWrite => {
 /** Null if it is not what was written there. */
 export const unseal = (key: string, value: unknown): Sealed | null => {
   if (!(value instanceof Uint8Array) || value.length < headerBytes) return null
-  const reader = new Reader(value)
+  const reader = new WireReader(value)
   if (reader.u32() !== checksum(key, value)) return null
   return { write: reader.u64(), payload: value.subarray(headerBytes) }
 }

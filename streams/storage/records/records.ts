@@ -8,21 +8,21 @@ export interface Records {
   /** The record at each key; undefined where there is none. */
   get(keys: ReadonlyArray<string>): Observable<ReadonlyArray<unknown>>
   /** The records of a range, in order. */
-  within(range: Range): Observable<ReadonlyArray<unknown>>
+  within(range: RecordRange): Observable<ReadonlyArray<unknown>>
   /** Makes all changes, one after another, or none. Completes when they would survive a power loss. */
   change(changes: ReadonlyArray<RecordWrite>): Observable<never>
 }
 
 /** The keys from `from` on and before `to`. */
-export interface Range {
+export interface RecordRange {
   readonly from: string
   readonly to: string
 }
 
 export type RecordWrite =
-  { readonly _tag: 'Put'; readonly key: string; readonly record: Uint8Array } | { readonly _tag: 'Remove'; readonly range: Range }
+  { readonly _tag: 'Put'; readonly key: string; readonly record: Uint8Array } | { readonly _tag: 'Remove'; readonly range: RecordRange }
 
-export const remove = (range: Range): RecordWrite => ({ _tag: 'Remove', range })
+export const remove = (range: RecordRange): RecordWrite => ({ _tag: 'Remove', range })
 
 /*
  * The keys of a server: `state`, `runs`, an entry of the log by its index, and a piece of a snapshot by its ref and
@@ -35,9 +35,9 @@ export const entryKey = (index: number): string => `entry ${digits(index)}`
 export const pieceKey = (ref: number, offset: number): string => `piece ${digits(ref)} ${digits(offset)}`
 
 /** The entries from `from` on, or those from `from` on and before `to`. */
-export const entries = (from: number, to?: number): Range => ({ from: entryKey(from), to: to === undefined ? 'entry~' : entryKey(to) })
+export const entries = (from: number, to?: number): RecordRange => ({ from: entryKey(from), to: to === undefined ? 'entry~' : entryKey(to) })
 /** The snapshots from `from` on, or those from `from` on and before `to`. */
-export const snapshots = (from: number, to?: number): Range => ({
+export const snapshots = (from: number, to?: number): RecordRange => ({
   from: pieceKey(from, 0),
   to: to === undefined ? 'piece~' : pieceKey(to, 0),
 })

@@ -6,12 +6,12 @@ import { errorOf, type StorageUse } from './storageTrial.js'
 import { holds, same } from './testIt.js'
 import { done, type Opened, opened, perform } from './use.js'
 import { hardState, persist } from './values.js'
-import type { Batch, WriteStep } from './writeHistory.js'
+import type { WriteBatch, WriteStep } from './writeHistory.js'
 
 /* Two servers on one storage. Either the second one is refused, or the first one can write nothing more. */
 
 /** Null if the write is acknowledged. */
-const errorOfWrite = ({ open, failure$ }: Opened<OpenStorage>, batch: Batch): Promise<Partial<StorageError> | null> =>
+const errorOfWrite = ({ open, failure$ }: Opened<OpenStorage>, batch: WriteBatch): Promise<Partial<StorageError> | null> =>
   errorOf(() => race(failure$, open.write(batch)))
 
 /** Null if the second server is refused. */
@@ -54,7 +54,7 @@ export const secondWriters: StorageTests = {
         let acknowledged: number = before
         let isAnswered = false
         const write = async (): Promise<void> => {
-          const next = (): Batch => [persist({ hardState: hardState(1), ...range(1, acknowledged + 1) })]
+          const next = (): WriteBatch => [persist({ hardState: hardState(1), ...range(1, acknowledged + 1) })]
           while (!isAnswered && acknowledged < before + maxWrites && (await errorOfWrite(first, next())) === null) acknowledged++
         }
         const [second] = await Promise.all([secondServer(use).finally(() => (isAnswered = true)), write()])

@@ -4,7 +4,7 @@ import type { Configuration, Member, Simple } from '../../../src/raft/state/conf
 import { commandEntry, configurationEntry, type Entry } from '../../../src/raft/state/entry.js'
 import type { LogBase } from '../../../src/raft/state/log.js'
 import { command, hardState, persist, snapshotBytes } from './values.js'
-import { type Batch, pointer } from './writeHistory.js'
+import { type WriteBatch, pointer } from './writeHistory.js'
 
 const member = (n: number): Member => ({
   id: nodeId(`n${n}`),
@@ -30,7 +30,7 @@ const twelveEntries = (configuration: Configuration = simple): Persist =>
   persist({ hardState: hardState(1, 'n1'), entries: [configurationEntry(term(1), configuration), ...range(1, 2, 12).entries] })
 
 /** Batches for a new storage, by their subject. Each aims at mistakes that are easy to make with a database. */
-export const storageScenarios: Readonly<Record<string, () => ReadonlyArray<Batch>>> = {
+export const storageScenarios: Readonly<Record<string, () => ReadonlyArray<WriteBatch>>> = {
   'terms and votes': () => [
     [persist({ hardState: hardState(1) })],
     [persist({ hardState: hardState(1, 'n2') })],

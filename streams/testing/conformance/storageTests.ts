@@ -3,7 +3,7 @@ import { type Incarnation, nodeId, snapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 import type { OpenStorage } from '../../storage/storage.js'
 import { range, storageScenarios } from './storageScenarios.js'
-import { type Batch, type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
+import { type WriteBatch, type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
 import { isState, type StorageUse, summarizeEntry } from './storageTrial.js'
 import { holds, same, sameBytes, turn } from './testIt.js'
 import { bytesOf, done, perform, store } from './use.js'
@@ -16,7 +16,7 @@ export type StorageTests = Readonly<Record<string, (use: StorageUse) => Promise<
 /** A piece of a snapshot may wait in memory for the next one. It then does not count in `sizeBytes`. */
 const heldBackBytes = 65_536
 
-export const writeHistoryOf = async (use: StorageUse, batches?: ReadonlyArray<Batch>): Promise<ReadonlyArray<WriteStep>> => {
+export const writeHistoryOf = async (use: StorageUse, batches?: ReadonlyArray<WriteBatch>): Promise<ReadonlyArray<WriteStep>> => {
   const history = writeHistoryAfter((await use.open()).recovered, batches)
   await use.close()
   return history
@@ -202,7 +202,7 @@ const snapshots: StorageTests = {
 }
 
 /** Each scenario runs twice: a restart shows what was stored wrongly, and hides what was cached wrongly. */
-const scenarioTests = (subject: string, batches: () => ReadonlyArray<Batch>): StorageTests => ({
+const scenarioTests = (subject: string, batches: () => ReadonlyArray<WriteBatch>): StorageTests => ({
   [`it keeps ${subject}, with a crash after each write`]: async (use) => {
     await use.writeEach(await writeHistoryOf(use, batches()), () => use.abandon(), 'abandoned')
   },

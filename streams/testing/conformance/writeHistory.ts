@@ -7,11 +7,11 @@ import type { Recovered } from '../../../src/raft/state/server.js'
 import { afterWrite, recordsOf } from '../../storage/memory/writes.js'
 import { command, hardState, persist, snapshotBytes } from './values.js'
 
-export type Batch = ReadonlyArray<Persist>
+export type WriteBatch = ReadonlyArray<Persist>
 
 /** A batch, and the state that a storage then holds. */
 export interface WriteStep {
-  readonly batch: Batch
+  readonly batch: WriteBatch
   readonly after: Recovered
 }
 
@@ -26,7 +26,7 @@ export const pointer = (ref: number, size: number, base: LogBase, keepsSuffix = 
 })
 
 /** Batches with every kind of change that a server writes, after a state in which it has written nothing. */
-const batchesAfter = ({ log: { configuration } }: Recovered): ReadonlyArray<Batch> => {
+const batchesAfter = ({ log: { configuration } }: Recovered): ReadonlyArray<WriteBatch> => {
   const base = (index: number, t: number, members = configuration): LogBase => ({
     index: logIndex(index),
     term: term(t),
@@ -55,7 +55,7 @@ const batchesAfter = ({ log: { configuration } }: Recovered): ReadonlyArray<Batc
   ]
 }
 
-const written = (state: Recovered, batch: Batch): Recovered => batch.map(({ write }) => write).reduce(afterWrite, state)
+const written = (state: Recovered, batch: WriteBatch): Recovered => batch.map(({ write }) => write).reduce(afterWrite, state)
 
 /** The writes of a server that has found `recovered`. The default batches are for a new storage. */
 export const writeHistoryAfter = (recovered: Recovered, batches = batchesAfter(recovered)): ReadonlyArray<WriteStep> => {
@@ -70,7 +70,7 @@ export const writeHistoryAfter = (recovered: Recovered, batches = batchesAfter(r
  * The states that may be found if `batch` came after `before` and was not acknowledged. Each prefix of its records is
  * one. Term and vote may also be there without the rest, because a storage may keep them separately.
  */
-export const partsOf = (before: Recovered, batch: Batch): ReadonlyArray<Recovered> => {
+export const partsOf = (before: Recovered, batch: WriteBatch): ReadonlyArray<Recovered> => {
   let state = before
   const states = batch.flatMap(({ write }) => recordsOf(write)).map((record) => (state = afterWrite(state, record)))
   const { currentTerm, votedFor, commitIndex } = written(before, batch)

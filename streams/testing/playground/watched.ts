@@ -9,7 +9,7 @@ import type { Script } from './script.js'
 export type Row = readonly [name: string, moments: Moments]
 
 /** A whole run, from its start to its end. */
-export interface Watched {
+export interface WatchedRun {
   readonly happenings: ReadonlyArray<Happening>
   /** The times in which links were cut and disks were slow. */
   readonly spans: ReadonlyArray<Row>
@@ -22,7 +22,7 @@ export interface Watched {
 const stepMs = 100
 
 /** Runs the script again, and keeps all that happens. */
-export const watched = (script: Script): Watched => {
+export const watched = (script: Script): WatchedRun => {
   const { untilMs, actions, fsyncMs } = script
   const playing = new Playing(script)
   const happenings: Happening[] = []

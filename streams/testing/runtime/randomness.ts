@@ -1,13 +1,13 @@
 import nodeCrypto from 'node:crypto'
 import type { Process } from './process.js'
-import { type Call, type Callback, replace, type Undo } from './replace.js'
+import { type ReplacedCall, type Callback, replace, type Undo } from './replace.js'
 import { Timer } from './timers.js'
 
-const uuid = ({ caller: { entropy } }: Call): string =>
+const uuid = ({ caller: { entropy } }: ReplacedCall): string =>
   'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (x) => Math.floor(x === 'x' ? entropy() * 16 : 8 + entropy() * 4).toString(16))
 
 /** Its first 48 bits are the time. */
-const uuidV7 = (call: Call): string => {
+const uuidV7 = (call: ReplacedCall): string => {
   const time = BigInt.asUintN(48, BigInt(Math.floor(call.caller.scheduler.wallNow())))
     .toString(16)
     .padStart(12, '0')

@@ -2,11 +2,11 @@ import { createHook } from 'node:async_hooks'
 import fs from 'node:fs'
 import { adoptImmediate, adoptTimeout } from './adopt.js'
 import { type Process, running } from './process.js'
-import { type Call, type Callback, replace, type Undo } from './replace.js'
+import { type ReplacedCall, type Callback, replace, type Undo } from './replace.js'
 import { Timer } from './timers.js'
 
 /** Writes to the standard output or error at once, as a logger asks for it. Any other file is real work. */
-const write = ({ caller, real }: Call, descriptor: number, ...args: unknown[]): unknown => {
+const write = ({ caller, real }: ReplacedCall, descriptor: number, ...args: unknown[]): unknown => {
   if (descriptor !== 1 && descriptor !== 2) return real(descriptor, ...args)
   const callback = args.pop() as Callback
   const written = (): ReadonlyArray<unknown> => {

@@ -5,14 +5,14 @@ export type { Undo }
 export type Callback = (...args: ReadonlyArray<unknown>) => unknown
 
 /** A call of a replaced function by a simulated process. */
-export interface Call {
+export interface ReplacedCall {
   readonly caller: Process
   /** Calls the real function, with the same `this`. */
   readonly real: Callback
 }
 
 /** Replaces a function for simulated callers. A test environment such as jsdom lacks some, and so do some releases. */
-export const replace = (object: object | undefined, name: string, simulated: (call: Call, ...args: never) => unknown): Undo => {
+export const replace = (object: object | undefined, name: string, simulated: (call: ReplacedCall, ...args: never) => unknown): Undo => {
   if (object === undefined || typeof Reflect.get(object, name) !== 'function') return () => undefined
   const apply = (target: Callback, self: unknown, args: ReadonlyArray<unknown>): unknown => {
     const caller = running.getStore()

@@ -3,7 +3,7 @@ import { TraceHash } from '../simulate/traceHash.js'
 /** The rules that hold for any code in virtual time. */
 export type RuntimeRule = 'no throw' | 'progress' | 'real I/O'
 
-export interface Failure<Rule> {
+export interface StoryFailure<Rule> {
   readonly rule: Rule | RuntimeRule
   readonly message: string
   readonly cause: unknown
@@ -17,7 +17,7 @@ const maxLines = 100_000
 export class Story<Rule extends string = never> {
   readonly lines: string[] = []
   readonly hash = new TraceHash()
-  failure: Failure<Rule> | null = null
+  failure: StoryFailure<Rule> | null = null
 
   /** The run is given up after `lineBudget` lines. */
   constructor(

@@ -3,7 +3,7 @@ import nodeTimers from 'node:timers'
 import { isPromise } from 'node:util/types'
 import { Subscription } from 'rxjs'
 import type { Process } from './process.js'
-import { type Call, type Callback, replace, type Undo } from './replace.js'
+import { type ReplacedCall, type Callback, replace, type Undo } from './replace.js'
 
 const maxDelayMs = 2 ** 31 - 1
 
@@ -74,7 +74,7 @@ export class Timer {
 }
 
 /** `AbortSignal.timeout`. */
-const timeoutSignal = ({ caller }: Call, ms: number): AbortSignal => {
+const timeoutSignal = ({ caller }: ReplacedCall, ms: number): AbortSignal => {
   const controller = new AbortController()
   caller.clock.schedule(() => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), ms)
   return controller.signal
@@ -82,7 +82,7 @@ const timeoutSignal = ({ caller }: Call, ms: number): AbortSignal => {
 
 const clear =
   (name: 'clearTimeout' | 'clearInterval' | 'clearImmediate') =>
-  ({ caller }: Call, handle: unknown): void => {
+  ({ caller }: ReplacedCall, handle: unknown): void => {
     const timer = Timer.of(caller, handle)
     if (timer !== undefined) timer.close()
     else if (typeof handle === 'object') (nodeTimers[name] as Callback)(handle) // One that `adopt.ts` has taken over.

@@ -11,7 +11,7 @@ import { habitsIn, lengthOf, momentsOf, type Ruler, rulerIn, valueRow } from './
 import { playAtOnce, type Runs, withoutPauses } from './runs.js'
 import { isGiven, isInput, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
-import type { Failure } from './userProgram.js'
+import type { ProgramFailure } from './userProgram.js'
 import { answeredCommand, checkInputs, gotCommand, noAnswer, playWith, printFailure } from './userRun.js'
 import { checkWaitsUnderRule, hangsAmong, printWait, type Wait } from './waits.js'
 
@@ -90,7 +90,7 @@ function* clusterOutcome({ rows }: Scenario, cluster: MarbleCluster | undefined,
   const { happenings, failures } = run ?? { happenings: withoutPauses(play(setup)), failures: [] }
   const wait = run?.isAwaited === false ? (checkWaitsUnderRule(run.waitsUnderRule) ?? hangIn(timed, ruler, run.waits)) : undefined
   const checksNothing = rows.every(isGiven) && cluster?.never === undefined
-  const isShown = ({ subject, at }: Failure): boolean => timed.some((row) => row.name === subject && at < runMs(ruler, [row]))
+  const isShown = ({ subject, at }: ProgramFailure): boolean => timed.some((row) => row.name === subject && at < runMs(ruler, [row]))
   const failure = failures.find((failure) => !isShown(failure))
   return {
     happenings,

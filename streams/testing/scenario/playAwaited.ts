@@ -5,7 +5,7 @@ import { drive, Time } from '../runtime/time.js'
 import { Story } from '../runtime/story.js'
 import type { Method } from '../patches.js'
 import { PromiseWatch } from './promiseWatch.js'
-import type { Run, Runs } from './runs.js'
+import type { ScenarioRun, Runs } from './runs.js'
 import { patchRxjsTime } from './rxjsTime.js'
 
 /** Tests take turns, because each must find RxJS as it has left it when it takes its patches back. */
@@ -48,7 +48,7 @@ const keepCallers = (scheduler: SchedulerLike): void => {
   }
 }
 
-const playRun = async (run: Run<unknown>): Promise<unknown> => {
+const playRun = async (run: ScenarioRun<unknown>): Promise<unknown> => {
   const time = new Time()
   const story = new UntoldStory(time)
   // Every run has the same seed, so that the diagram of a counterexample is enough to repeat it.

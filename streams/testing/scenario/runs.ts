@@ -11,15 +11,15 @@ import type { Spawn } from './serverProcess.js'
 export type Steps<A> = Generator<void, A, void>
 
 /** One run of the code of a test, in both ways to play it. */
-export interface Run<A> {
+export interface ScenarioRun<A> {
   readonly atOnce: () => A
   readonly awaited: (scheduler: VirtualScheduler, promises: PromiseWatch, spawn: Spawn) => Steps<A>
 }
 
 /** Work that yields runs, and gets the result or the exception of each. */
-export type Runs<A> = Generator<Run<unknown>, A, unknown>
+export type Runs<A> = Generator<ScenarioRun<unknown>, A, unknown>
 
-export function* resultOfRun<A>(run: Run<A>): Runs<A> {
+export function* resultOfRun<A>(run: ScenarioRun<A>): Runs<A> {
   return (yield run) as A
 }
 

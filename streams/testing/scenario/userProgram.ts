@@ -11,7 +11,7 @@ import { emitSign } from './streams.js'
 import { createUserServer, type UserServer } from './userServer.js'
 
 /** What went wrong in the code of a test. */
-export interface Failure {
+export interface ProgramFailure {
   readonly _tag: 'RuleBroken' | 'RowFailed' | 'ServerStopped'
   readonly at: number
   /** The rule, the row or the server. */
@@ -27,7 +27,7 @@ export interface Reports {
   readonly watch: (row: string, id: NodeId, row$: Observable<unknown>) => Observable<unknown>
   /** Its code has asked for this input. */
   readonly takes: (input: string) => void
-  readonly fail: (failure: Omit<Failure, 'at'>) => void
+  readonly fail: (failure: Omit<ProgramFailure, 'at'>) => void
 }
 
 /** The state machine and the streams of a test, on one server. */

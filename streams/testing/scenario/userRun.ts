@@ -15,14 +15,14 @@ import { resultOfRun, type Runs, type Steps, withoutPauses } from './runs.js'
 import { patchRxjsTime } from './rxjsTime.js'
 import { noProcess, type Spawn } from './serverProcess.js'
 import type { Setup } from './setup.js'
-import { type Failure, type Reports, UserProgram } from './userProgram.js'
+import { type ProgramFailure, type Reports, UserProgram } from './userProgram.js'
 import { rowOf, useAwaited, type Wait } from './waits.js'
 
 /** A run with the code of a test. */
 export interface UserRun {
   readonly happenings: ReadonlyArray<Happening>
   /** In the order of their times. */
-  readonly failures: ReadonlyArray<Failure>
+  readonly failures: ReadonlyArray<ProgramFailure>
   /** The rows that had a value. */
   readonly emitted: ReadonlySet<string>
   /** The rows that the rule reads. */
@@ -56,7 +56,7 @@ interface Runtime extends Pick<UserRun, 'isAwaited'> {
 }
 
 function* stepsOf(setup: Setup, options: MarbleCluster, { scheduler, promises, spawn, isAwaited }: Runtime): Steps<UserRun> {
-  const failures: Failure[] = []
+  const failures: ProgramFailure[] = []
   const emitted = new Set<string>()
   const taken = new Set<string>()
   const merged = new Map(['role', ...Object.keys(options.rows ?? {})].map((row) => [row, new Subject<RowValue>()]))
@@ -116,7 +116,7 @@ const watchRule = (
 const verbs = { RuleBroken: 'is broken', RowFailed: 'fails', ServerStopped: 'stops' } as const
 
 /** Two lines: what went wrong when, and the value or the exception. */
-export const printFailure = ({ _tag, at, subject, message }: Failure): string => `${subject} ${verbs[_tag]} at ${at} ms:\n  ${message}`
+export const printFailure = ({ _tag, at, subject, message }: ProgramFailure): string => `${subject} ${verbs[_tag]} at ${at} ms:\n  ${message}`
 
 /** True if a state machine got a command. */
 export const gotCommand = (happenings: ReadonlyArray<Happening>): boolean =>

@@ -7,7 +7,7 @@ import { sameBytes } from '../checkers/logMatching.js'
 import type { Committed } from '../checkers/record.js'
 import { Window } from '../checkers/window.js'
 import type { BrokenProperty } from './violation.js'
-import type { Judged, WorkloadModel } from './workload.js'
+import type { JudgedWorkload, WorkloadModel } from './workload.js'
 
 /**
  * Compares the answers of state machines with each other and with the model of the workload, and the answers to clients
@@ -25,7 +25,7 @@ export class AnswerChecks {
   private readonly right = new Window<unknown>()
 
   constructor(
-    private readonly judged: Judged,
+    private readonly judged: JudgedWorkload,
     private readonly committed: Window<Committed>,
   ) {
     this.answers = new SameAnswers(judged.same)

@@ -6,7 +6,7 @@ import { createWiredRaft, type Raft } from '../../server/createRaft.js'
 import type { RaftOptions } from '../../server/options/options.js'
 import type { Wiring } from '../../server/contract/wiring.js'
 import { type Applied, hadBefore, type StateMachine } from '../../stateMachine/stateMachine.js'
-import { type Range, whole } from './random.js'
+import { type NumberRange, whole } from './random.js'
 import type { Gate } from './gate.js'
 import type { Observer } from './observer.js'
 import type { SnapshotMachine } from './workload.js'
@@ -17,7 +17,7 @@ type Plain = (result: unknown) => unknown
 /** The state machine of one server. The observer gets its answers and snapshots too, and a fault can make it slow. */
 export class Applier {
   /** The time that it takes to answer; null: it answers at once. */
-  answerMs: Range | null = null
+  answerMs: NumberRange | null = null
   slowAnswers = 0
   /** The index of its last answer, or of the snapshot that it began with. */
   private answeredIndex = 0

@@ -1,13 +1,13 @@
 import type { Tuning } from '../../server/options/options.js'
-import { oneOf, type Range } from './random.js'
+import { oneOf, type NumberRange } from './random.js'
 
 /** The speed of disks and networks without faults. */
-const calmWrites: ReadonlyArray<Range> = [
+const calmWrites: ReadonlyArray<NumberRange> = [
   { min: 0, max: 0 },
   { min: 0, max: 2 },
   { min: 1, max: 10 },
 ]
-const calmDelays: ReadonlyArray<Range> = [
+const calmDelays: ReadonlyArray<NumberRange> = [
   { min: 0, max: 1 },
   { min: 1, max: 5 },
   { min: 1, max: 20 },
@@ -54,8 +54,8 @@ const mostOperationsUnderBounds = 50
 
 /** The conditions of a whole run. Each seed draws its own. */
 export interface Conditions {
-  readonly calmWriteMs: Range
-  readonly calmDelayMs: Range
+  readonly calmWriteMs: NumberRange
+  readonly calmDelayMs: NumberRange
   readonly snapshotEvery: number | null
   readonly tuning: Partial<Tuning>
   /** Servers learn at once that the process of another has ended. */

@@ -1,12 +1,12 @@
 import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
 import type { Storage } from '../../storage/storage.js'
-import type { Range } from './random.js'
+import type { NumberRange } from './random.js'
 import type { Gate } from './gate.js'
 
 /** The present faults of a disk. */
 export interface DiskFaults {
   /** How long a write takes until it is durable. */
-  readonly writeMs: Range
+  readonly writeMs: NumberRange
   /** True if the disk answers no writes. */
   readonly hung: boolean
   /** True if the next write fails. A first part of it may be on the disk. */

@@ -12,10 +12,10 @@ import { Narrator } from './narrator.js'
 import type { SimulatedOperation } from './operation.js'
 import { TraceHash } from './traceHash.js'
 import type { BrokenProperty, SimulatedViolation } from './violation.js'
-import type { Judged } from './workload.js'
+import type { JudgedWorkload } from './workload.js'
 
 export interface ObserverOptions {
-  readonly judged: Judged
+  readonly judged: JudgedWorkload
   readonly checks: boolean
   readonly keepsHistory: boolean
   readonly tell: ((line: string) => void) | null

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { defer, repeat, take, takeUntil } from 'rxjs'
 import { plainErrorOf } from '../../scan/failure.js'
-import type { Judged } from '../../scan/runningScan.js'
+import type { JudgedEntry } from '../../scan/runningScan.js'
 import { ChangesError } from '../../server/changes/changesError.js'
 import type { ScanOutcome, ScanServer } from '../../server/scanRaft.js'
 import { sameValue } from '../checkers/answers.js'
@@ -24,14 +24,14 @@ export interface Bookmark {
 
 /** Reads `outcomes()` during one run of a server, and compares each value with what that server has applied. */
 export class OutcomeChecks {
-  private readonly commands = new Window<Judged>(keptEntries)
+  private readonly commands = new Window<JudgedEntry>(keptEntries)
 
   constructor(
     private readonly host: Host,
     private readonly bookmark: Bookmark,
   ) {}
 
-  applied(judged: Judged): void {
+  applied(judged: JudgedEntry): void {
     const tag = judged.outcome?._tag
     if (tag !== undefined && tag !== 'Repeat' && tag !== 'KeyRefused') this.commands.set(judged.index, judged)
   }

@@ -1,5 +1,5 @@
 import { seeded } from '../random.js'
-import { oneOf, type Range, whole } from './random.js'
+import { oneOf, type NumberRange, whole } from './random.js'
 import { type FaultName, faultNames, faults } from './faults/index.js'
 
 /**
@@ -25,7 +25,7 @@ export interface PlannedRound {
   readonly faults: ReadonlyArray<PlannedFault>
 }
 
-const chaosMs: Range = { min: 10_000, max: 40_000 }
+const chaosMs: NumberRange = { min: 10_000, max: 40_000 }
 /** The longest time from one fault to the next: rounds are dense or sparse. */
 const gapsMs = [300, 1_000, 3_000, 8_000] as const
 

@@ -1,12 +1,12 @@
 import { seeded } from '../random.js'
 
 /** Whole numbers, both ends included. */
-export interface Range {
+export interface NumberRange {
   readonly min: number
   readonly max: number
 }
 
-export const whole = (random: () => number, { min, max }: Range): number =>
+export const whole = (random: () => number, { min, max }: NumberRange): number =>
   min === max ? min : min + Math.floor(random() * (max - min + 1))
 
 /** One of `values`, which must not be empty. */

@@ -3,8 +3,8 @@ import { flag } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
 import { known } from '../../../src/options/given.js'
 import type { WaitOptions } from '../../base/abort.js'
-import type { Outcome } from '../../scan/outcome.js'
-import type { Judged } from '../../scan/runningScan.js'
+import type { MachineOutcome } from '../../scan/outcome.js'
+import type { JudgedEntry } from '../../scan/runningScan.js'
 import { createScanServer } from '../../scan/scanServer.js'
 import type { Raft } from '../../server/contract/raftServer.js'
 import type { Proposal, ProposalProgress } from '../../sinks/proposal.js'
@@ -66,14 +66,14 @@ const callMs = 2_000
 const serveScan = ({ stateMachine, codec, idempotencyKeys, keyChecks, bookmark }: SimulatedScan, host: Host): Process => {
   const { options, snapshotEvery, applier } = host
   const outcomeChecks = new OutcomeChecks(host, bookmark)
-  const judge = (judged: Judged): void => {
+  const judge = (judged: JudgedEntry): void => {
     keyChecks.applied(judged, host)
     outcomeChecks.applied(judged)
   }
-  let raft!: Raft<unknown, Outcome>
+  let raft!: Raft<unknown, MachineOutcome>
   const snapshots = { everyEntries: snapshotEvery ?? Number.MAX_SAFE_INTEGER }
   const server = createScanServer({ ...options, codec, stateMachine, snapshots }, { judge, warn: noop }, (inner, wiring) => {
-    raft = applier.createRaft(inner, wiring, identity, (outcome) => plainResult(outcome as Outcome | undefined))
+    raft = applier.createRaft(inner, wiring, identity, (outcome) => plainResult(outcome as MachineOutcome | undefined))
     return raft
   })
   const optionsOf = (operation: Operation): WaitOptions & { readonly idempotencyKey: string } => {
@@ -83,7 +83,7 @@ const serveScan = ({ stateMachine, codec, idempotencyKeys, keyChecks, bookmark }
   }
   const propose = (command: unknown, operation: Operation): Observable<ProposalProgress> =>
     (
-      raft.propose(command, idempotencyKeys ? optionsOf(operation) : undefined) as unknown as Pick<Proposal<Outcome>, 'progress$'>
+      raft.propose(command, idempotencyKeys ? optionsOf(operation) : undefined) as unknown as Pick<Proposal<MachineOutcome>, 'progress$'>
     ).progress$.pipe(map((event) => keyChecks.eventForClient(event, operation, host)))
   const start = (): void => {
     raft.start()

@@ -8,7 +8,7 @@ import type { Inspection } from '../../loop/run.js'
 import { seeded } from '../random.js'
 import { Applier } from './applier.js'
 import type { SimulationContext } from './context.js'
-import { type Range, whole } from './random.js'
+import { type NumberRange, whole } from './random.js'
 import { withThinLinks } from './thinLinks.js'
 import { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk } from './machineDisk.js'
@@ -21,7 +21,7 @@ import { SharedDisk } from './sharedDisk.js'
 const afterFailureMs = 100
 
 /** The time on the clock when a process begins: up to twelve days. */
-const clockBeginsAtMs: Range = { min: 0, max: 2 ** 30 }
+const clockBeginsAtMs: NumberRange = { min: 0, max: 2 ** 30 }
 
 const hasContent = (message: Message): boolean =>
   message._tag === 'AppendEntries' ? message.entries.length > 0 : message._tag === 'InstallSnapshot' || message._tag === 'Propose'
@@ -78,7 +78,7 @@ export class SimulatedServer {
     this.disk = this.otherDisks.length === 0 ? disk : new SharedDisk(disk, this.otherDisks)
   }
 
-  get calmWriteMs(): Range {
+  get calmWriteMs(): NumberRange {
     return this.context.conditions.calmWriteMs
   }
 

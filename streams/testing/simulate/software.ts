@@ -4,7 +4,7 @@ import type { Window } from '../checkers/window.js'
 import type { SimulationContext } from './context.js'
 import type { Process, Serve } from './process.js'
 import type { BrokenProperty } from './violation.js'
-import type { Judged } from './workload.js'
+import type { JudgedWorkload } from './workload.js'
 
 /** The clients of a simulation, as faults and recovery see them. */
 export interface SimulatedClients {
@@ -41,7 +41,7 @@ export interface SimulatedMachine {
 
 /** What runs in a simulation: the servers on their machines, and their clients. Each run makes its own. */
 export interface Software {
-  readonly judged: Judged
+  readonly judged: JudgedWorkload
   readonly serve: Serve
   /** The release with which every machine begins, if it is not the first one. */
   readonly firstRelease?: number

@@ -50,7 +50,7 @@ export interface Workload<C, R> {
 }
 
 /** The parts of a workload by which its history is judged. */
-export type Judged = Pick<Workload<unknown, unknown>, 'codec' | 'same' | 'model' | 'operation' | 'linearizable'>
+export type JudgedWorkload = Pick<Workload<unknown, unknown>, 'codec' | 'same' | 'model' | 'operation' | 'linearizable'>
 
 /**
  * A state machine and its snapshots (§7), in the form that `createRaft` takes. The same state must give the same bytes.

@@ -1,7 +1,7 @@
 import { type Knowledge, learn, overviewOf } from '../../../cli/dashboard/overview.js'
 import type { Survey, Surveyed } from '../../../cli/dashboard/survey.js'
 import type { Caller } from '../../../streams/replica/admin/answers.js'
-import type { Verdict } from '../../../streams/replica/admin/dashboard.js'
+import type { HealthVerdict } from '../../../streams/replica/admin/dashboard.js'
 import { Status } from '../../../streams/replica/admin/protocol.js'
 import { defaultPort } from '../../../streams/replica/peers.js'
 import { founders } from '../../../streams/products/store/simulate/cluster/replica.js'
@@ -11,7 +11,7 @@ import type { Cluster } from './cluster.js'
 import type { Host } from './host.js'
 
 /** What the product says about itself at one moment. */
-export interface Poll extends Verdict {
+export interface Poll extends HealthVerdict {
   readonly at: number
   readonly statuses: ReadonlyArray<Status>
 }

@@ -5,7 +5,7 @@ import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { createRaft } from '../../../streams/server/createRaft.js'
 import { memoryStorage, type MemoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { joinSite, type TabServer } from '../../../streams/replica/tabs/joinTabs.js'
-import { founder, type Site } from '../../../streams/replica/tabs/site.js'
+import { founder, type TabResources } from '../../../streams/replica/tabs/site.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { now, type Options, type Server, shouting } from '../../server/cluster.js'
@@ -48,7 +48,7 @@ export const browser = () => {
     const failed$ = new ReplaySubject<unknown>(1)
     const isVisible$ = new BehaviorSubject(true)
     const servers: Server[] = []
-    const site: Site = {
+    const site: TabResources = {
       locked,
       locks$,
       isVisible$,

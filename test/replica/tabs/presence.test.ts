@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
 import { announced, tabs$ } from '../../../streams/replica/tabs/presence.js'
-import type { Site } from '../../../streams/replica/tabs/site.js'
+import type { TabResources } from '../../../streams/replica/tabs/site.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { tabLocks } from './browser.js'
 
@@ -10,7 +10,7 @@ const site = (...taken: ReadonlyArray<string>) => {
   const scheduler = new VirtualScheduler()
   const { locks, ...ofSite } = tabLocks(...taken)
   const isVisible$ = new BehaviorSubject(true)
-  const here = { ...ofSite, isVisible$, scheduler } as unknown as Site
+  const here = { ...ofSite, isVisible$, scheduler } as unknown as TabResources
   return { here, locks, isVisible$, run: (ms: number) => scheduler.runUntil(scheduler.now() + ms) }
 }
 

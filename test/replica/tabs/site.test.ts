@@ -2,7 +2,7 @@ import 'fake-indexeddb/auto'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { firstValueFrom, from } from 'rxjs'
 import { joinTabs } from '../../../streams/replica/tabs/joinTabs.js'
-import { siteOf } from '../../../streams/replica/tabs/site.js'
+import { tabResourcesOf } from '../../../streams/replica/tabs/site.js'
 import { NetworkUse } from '../../../streams/testing/conformance/networkTrial.js'
 import { opened } from '../../../streams/testing/conformance/use.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -27,7 +27,7 @@ afterEach(() => {
 
 describe('a site in a browser', () => {
   it('keeps its locks and the name of a tab apart from those of other sites', async () => {
-    const [shop, blog] = [siteOf('shop'), siteOf('blog')]
+    const [shop, blog] = [tabResourcesOf('shop'), tabResourcesOf('blog')]
     const holding = await Promise.all(
       [shop, blog].map(
         (site) =>
@@ -39,33 +39,33 @@ describe('a site in a browser', () => {
     expect(await firstValueFrom(shop.locks$)).toEqual(['name n1'])
     for (const giveBack of holding) giveBack()
     shop.remember('n3')
-    expect([shop, siteOf('shop'), blog].map(({ lastName }) => lastName())).toEqual(['n3', 'n3', null])
+    expect([shop, tabResourcesOf('shop'), blog].map(({ lastName }) => lastName())).toEqual(['n3', 'n3', null])
   })
 
   it('says if the user can see the tab', () => {
-    const visible = seen(siteOf('shop').isVisible$)
+    const visible = seen(tabResourcesOf('shop').isVisible$)
     page.visibilityState = 'hidden'
     page.dispatchEvent(new Event('visibilitychange'))
     expect(visible).toEqual([true, false])
-    expect(seen(siteOf('shop').isVisible$)).toEqual([false])
+    expect(seen(tabResourcesOf('shop').isVisible$)).toEqual([false])
   })
 
   it('counts a worker as visible. It has no memory', () => {
     for (const name of ['document', 'sessionStorage']) Reflect.deleteProperty(globalThis, name)
-    const site = siteOf('shop')
+    const site = tabResourcesOf('shop')
     site.remember('n3')
     expect([site.lastName(), seen(site.isVisible$)]).toEqual([null, [true]])
   })
 
   it('connects the servers of its tabs', async () => {
-    const tabs = new NetworkUse({ join: (id) => siteOf('shop').network(id) })
+    const tabs = new NetworkUse({ join: (id) => tabResourcesOf('shop').network(id) })
     const [n1, n9] = await tabs.connected('n1', 'n9')
     expect([n1.hears(n9.id), n9.hears(n1.id)]).toEqual([true, true])
     await tabs.end()
   })
 
   it('has one founder: the disks of the others begin without members', async () => {
-    const { storage } = siteOf('shop')
+    const { storage } = tabResourcesOf('shop')
     const votersOf = async (id: string) => {
       const { open, abandon } = await opened(storage(id))
       abandon()

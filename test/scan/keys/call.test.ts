@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { beginCall, type Call, type CallEvent, type Finding, stepCall } from '../../../src/scan/keys/call.js'
+import { beginCall, type KeyedCallState, type CallEvent, type Finding, stepCall } from '../../../src/scan/keys/call.js'
 import { seededRandom } from '../../virtualTime.js'
 
 /** `Applied` has the index of the entry whose result the caller gets. */
@@ -11,7 +11,7 @@ interface Caller {
   key: string
   begunAt: number
   termOfWork: number | null
-  state: Call<Ending>
+  state: KeyedCallState<Ending>
   endings: Ending[]
   crashed: number
 }

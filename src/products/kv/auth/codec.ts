@@ -1,4 +1,4 @@
-import type { Reader, Writer } from '../bytes.js'
+import type { KvReader, Writer } from '../bytes.js'
 import { array, bytes, type Codec, flag, keyCodec, natural, nullable, oneOf, struct, tagged } from '../codec.js'
 import type { Key } from '../../service/key.js'
 import { keyRangeCodec } from '../keyCodec.js'
@@ -63,7 +63,7 @@ const named = <A>(codec: Codec<A>): Codec<ReadonlyMap<Key, A>> => {
         keyCodec.write(writer, name)
         codec.write(writer, entry)
       },
-      read: (reader: Reader) => [keyCodec.read(reader), codec.read(reader)],
+      read: (reader: KvReader) => [keyCodec.read(reader), codec.read(reader)],
     },
     ([a], [b]) => a < b,
   )

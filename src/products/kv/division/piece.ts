@@ -1,7 +1,7 @@
 import type { either } from 'fp-ts'
 import type { KvResult } from '../result.js'
 import { crc32 } from '../../../crc32.js'
-import { type BadBytes, Reader, Writer } from '../bytes.js'
+import { type BadBytes, KvReader, Writer } from '../bytes.js'
 import { array, bytes, historyIdCodec, keyCodec, leaseIdCodec, natural, nullable, struct, usedAtCodec } from '../codec.js'
 import type { HistoryId, LeaseId, Revision } from '../ids.js'
 import type { Key } from '../../service/key.js'
@@ -72,7 +72,7 @@ export const encodePiece = (piece: Piece): Uint8Array => {
 }
 
 export const decodePiece = (encoded: Uint8Array): either.Either<BadBytes, Piece> => {
-  const reader = new Reader(encoded)
+  const reader = new KvReader(encoded)
   return reader.done(codec.read(reader))
 }
 

@@ -1,4 +1,4 @@
-import { Reader, type Writer } from '../bytes.js'
+import { KvReader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
 import type { Key } from '../../service/key.js'
@@ -29,10 +29,10 @@ export const blockOf = (record: number): number => Math.floor(record / recordsPe
 export const positionOf = (record: number): number => record - blockOf(record) * recordsPerBlock
 
 /** The contents of a record. */
-export type Versions = Pick<KeyChange, 'key' | 'kv' | 'prevKv'>
+export type RecordVersions = Pick<KeyChange, 'key' | 'kv' | 'prevKv'>
 
 /** Packs up to `recordsPerBlock` records. The writer only lends its buffer. */
-export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer, values: LongValues): Block => {
+export const packBlock = (records: ReadonlyArray<RecordVersions>, writer: Writer, values: LongValues): Block => {
   const [offsets, sizes] = [new Uint32Array(records.length), new Uint32Array(records.length)]
   const longValues = new Map<number, Summed>()
   let longBytes = 0
@@ -106,7 +106,7 @@ export const isLeased = ({ bytes, offsets }: Block, position: number): boolean =
   bytes[keyStart(bytes, offsets[position]!) + keyLength(bytes, offsets[position]!)] === codes.leased
 
 /** Reads the parts of a record in their order: its key, `kv`, and `prevKv`. */
-export class RecordReader extends Reader {
+export class RecordReader extends KvReader {
   readonly changed: Key
   private slot: number
 
@@ -171,7 +171,7 @@ export const withoutGarbage = (block: Block, firstKept: number, present: Uint8Ar
 /** The block with these contents, or null if they are damaged. From the position `firstKept` on no record is empty. */
 export const blockFrom = ({ bytes, checksum, longValues }: BlockContents, firstKept: number): Block | null => {
   if (!isIntact({ bytes, checksum })) return null
-  const reader = new Reader(bytes)
+  const reader = new KvReader(bytes)
   const [offsets, sizes] = [new Uint32Array(recordsPerBlock), new Uint32Array(recordsPerBlock)]
   let [count, longBytes] = [0, 0]
   /** False if there is no version. */

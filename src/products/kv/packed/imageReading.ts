@@ -1,7 +1,7 @@
 import type { either } from 'fp-ts'
 import { crc32 } from '../../../crc32.js'
 import type { TimeSliced } from '../../../timeSlices.js'
-import { type BadBytes, Reader } from '../bytes.js'
+import { type BadBytes, KvReader } from '../bytes.js'
 import { divisionsCodec, noDivisions } from '../division/state.js'
 import { draftOver, headCodec, type StoreHead } from '../head.js'
 import { revision } from '../ids.js'
@@ -34,7 +34,7 @@ export function* imageReading(bytes: Uint8Array, limits: KvLimits): TimeSliced<e
   }
 }
 
-class ImageReader extends Reader {
+class ImageReader extends KvReader {
   private sum = 0
   private summedTo = 0
 
@@ -180,7 +180,7 @@ const blockWith = (blocks: Blocks, record: number): Block | undefined => {
 }
 
 /** The blocks must have exactly the changes of the history, and each chain must stay with its key. */
-function* checkingChanges(reader: Reader, blocks: Blocks, { firstChange, previous }: Segment, firstKept: number): TimeSliced<void> {
+function* checkingChanges(reader: KvReader, blocks: Blocks, { firstChange, previous }: Segment, firstKept: number): TimeSliced<void> {
   const end = firstChange + previous.length
   if (positionOf(end) > 0 && blockWith(blocks, end) !== undefined) reader.fail('a change has no revision')
   yield* visiting(Math.max(firstChange, firstKept), end, (change) => {
@@ -194,7 +194,7 @@ function* checkingChanges(reader: Reader, blocks: Blocks, { firstChange, previou
 }
 
 /** Checks the order of the keys, counts them, and gives each to its lease. */
-function* checkingIndex(reader: Reader, records: Records, leases: LeaseTable): TimeSliced<Pick<Records, 'usedBytes'> & { size: number }> {
+function* checkingIndex(reader: KvReader, records: Records, leases: LeaseTable): TimeSliced<Pick<Records, 'usedBytes'> & { size: number }> {
   const { index, blocks } = records
   const usedBytes = new Map<number, number>()
   let size = 0

@@ -1,7 +1,7 @@
 import { Writer } from '../bytes.js'
 import { fnv1a } from '../fnv1a.js'
 import type { Key } from '../../service/key.js'
-import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type Versions } from './block.js'
+import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type RecordVersions } from './block.js'
 import { LongValues } from './summed.js'
 
 /**
@@ -78,7 +78,7 @@ export class RecordsDraft {
   private readonly writer = new Writer()
   private below: number
   private above: number
-  private moved: Versions[] = []
+  private moved: RecordVersions[] = []
 
   constructor({ blocks, usedBytes, below, above, hints }: Records) {
     this.hints = hints
@@ -94,12 +94,12 @@ export class RecordsDraft {
   }
 
   /** Adds a block of changes. None of them is in the index yet. */
-  addChanges(changes: ReadonlyArray<Versions>): void {
+  addChanges(changes: ReadonlyArray<RecordVersions>): void {
     this.blocks.set(this.above++, packBlock(changes, this.writer, this.longValues))
   }
 
   /** Adds a version without history, and gives its number. The index must get it. */
-  addMoved(kv: NonNullable<Versions['kv']>): number {
+  addMoved(kv: NonNullable<RecordVersions['kv']>): number {
     const record = this.below * recordsPerBlock + this.moved.length
     if (this.moved.push({ key: kv.key, kv, prevKv: null }) === recordsPerBlock) this.endMoved()
     return record

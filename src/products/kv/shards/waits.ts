@@ -11,7 +11,7 @@ import type { Waiting } from './steps.js'
  */
 
 /** What a machine sees while its action goes on. */
-export interface Progress {
+export interface ActionProgress {
   readonly map: ShardMap
   /** The first map that has the action. */
   readonly first: ShardMap
@@ -24,7 +24,7 @@ export interface Progress {
 }
 
 /** What an action still waits for; nothing when it is done. Left: a sentence, since a later action has undone it. */
-export type Goal = (progress: Progress) => either.Either<string, ReadonlyArray<Waiting>>
+export type Goal = (progress: ActionProgress) => either.Either<string, ReadonlyArray<Waiting>>
 
 /** The prefix has a group that serves its keys. */
 export const divided =
@@ -93,7 +93,7 @@ export const recovered =
 const waiting = (group: number, reason: string): Waiting => ({ _tag: 'Waiting', group, reason })
 
 /** The waits of the groups that an action has changed, and of those that it is about. */
-const unsettled = ({ map, changed, version }: Progress, isAbout: (group: ShardGroup) => boolean): ReadonlyArray<Waiting> =>
+const unsettled = ({ map, changed, version }: ActionProgress, isAbout: (group: ShardGroup) => boolean): ReadonlyArray<Waiting> =>
   map.groups
     .filter((one) => (changed.includes(one.group) || isAbout(one)) && !isComplete(one))
     .map((one) => waiting(one.group, replicasWait(map, one, version)))

@@ -1,4 +1,4 @@
-import { type Judged, verdict } from './verdict.js'
+import { type JudgedReplica, verdict } from './verdict.js'
 
 /*
  * Replicas compare their states through the log (docs/conditions.md#hash-checks). `CheckHashes` names the log index.
@@ -32,7 +32,7 @@ export interface ReportHash {
 
 export type HashCommand = CheckHashes | ReportHash
 
-export interface CheckedReplica extends ReplicaName, Judged {
+export interface CheckedReplica extends ReplicaName, JudgedReplica {
   readonly hasReported: boolean
 }
 

@@ -9,7 +9,7 @@ import { isQuorum } from '../../../raft/quorum.js'
  */
 export type HashStatus = 'Sound' | 'Differing' | 'Outvoted'
 
-export interface Judged {
+export interface JudgedReplica {
   readonly id: string
   /** Null: it abstains, or has not reported yet. */
   readonly hash: number | null
@@ -26,7 +26,7 @@ export interface Judged {
  *  3. a replica without a hash keeps its status;
  *  4. so whenever a replica is outvoted, a majority of the voters are sound.
  */
-export const verdict = <R extends Judged>(voters: ReadonlyArray<ReadonlyArray<string>>, replicas: ReadonlyArray<R>): ReadonlyArray<R> => {
+export const verdict = <R extends JudgedReplica>(voters: ReadonlyArray<ReadonlyArray<string>>, replicas: ReadonlyArray<R>): ReadonlyArray<R> => {
   const hashOf = (voter: string): number | null => replicas.find(({ id }) => id === voter)?.hash ?? null
   const hashed = replicas.filter(({ hash }) => hash !== null)
   const agreed = hashed.find(({ hash }) => isQuorum(voters, (voter) => hashOf(voter) === hash))

@@ -16,7 +16,7 @@ export interface Checkpoint {
   readonly timeMs: number | null
 }
 
-export interface Progress {
+export interface ArchiveProgress {
   readonly checkpoint: Checkpoint
   /** The entries since the previous checkpoint. Null if they are gone, or if only reducers could replay them. */
   readonly entries: ReadonlyArray<TailEntry> | null
@@ -45,7 +45,7 @@ const entryAt = (log: Log, index: number): Predecessor => {
   return { index, term: (entry ?? log.base).term, command: entry?.kind === 'command' ? entry.command : null }
 }
 
-export const trackProgress = (before: Checkpoint | null, replica: ReplicaState, log: Log, now: number): Progress => {
+export const trackProgress = (before: Checkpoint | null, replica: ReplicaState, log: Log, now: number): ArchiveProgress => {
   const { appliedIndex: index, changes } = replica
   const isContinued = before !== null && supports(before.replica, 'changes') && changes[0]?.term !== null
   const last = entryAt(log, index)
@@ -53,7 +53,7 @@ export const trackProgress = (before: Checkpoint | null, replica: ReplicaState, 
   return { checkpoint: { replica, last, timeMs: timeMs ?? null }, entries: isContinued ? readEntries(before, replica, log, now) : null }
 }
 
-const readEntries = (before: Checkpoint, replica: ReplicaState, log: Log, appliedAt: number): Progress['entries'] => {
+const readEntries = (before: Checkpoint, replica: ReplicaState, log: Log, appliedAt: number): ArchiveProgress['entries'] => {
   const entries: TailEntry[] = []
   let previous = before.last
   let { version } = before.replica

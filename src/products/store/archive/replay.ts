@@ -17,7 +17,7 @@ import type { Segment } from './names.js'
  */
 
 /** The place of an entry in the chain. */
-export type Link = Pick<BaseHeader, 'index' | 'checksum'>
+export type ChainLink = Pick<BaseHeader, 'index' | 'checksum'>
 
 export interface ArchivedEntry extends CommittedEntry {
   readonly checksum: number
@@ -65,7 +65,7 @@ const describeEntries = (segment: Segment, { entries }: SegmentContents): Readon
 }
 
 /** The entries of a segment after a link. Throws if the segment has another entry at the link. */
-export const continueChain = (link: Link, segment: Segment, contents: SegmentContents): ReadonlyArray<ArchivedEntry> => {
+export const continueChain = (link: ChainLink, segment: Segment, contents: SegmentContents): ReadonlyArray<ArchivedEntry> => {
   const entries = describeEntries(segment, contents)
   const found = contents.after === link.index ? contents.afterChecksum : entries.find(({ index }) => index === link.index)?.checksum
   if (link.checksum !== null && found !== null && found !== link.checksum) throw forkError(segment, link.index)

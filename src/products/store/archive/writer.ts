@@ -2,7 +2,7 @@ import type { Transition } from '../../../transition.js'
 import { itemsOf } from '../dispatch/queue.js'
 import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js'
 import type { ArchiveObject, Base, Segment } from './names.js'
-import type { Checkpoint, Progress } from './progress.js'
+import type { Checkpoint, ArchiveProgress } from './progress.js'
 import {
   appendEntries,
   dropArchived,
@@ -45,7 +45,7 @@ import {
  */
 
 export type WriterEvent =
-  | ({ readonly _tag: 'Applied' } & Progress)
+  | ({ readonly _tag: 'Applied' } & ArchiveProgress)
   | { readonly _tag: 'RoleChanged'; readonly role: WriterState['role'] }
   | { readonly _tag: 'TimerFired' }
   | { readonly _tag: 'BasesListed'; readonly bases: ReadonlyArray<Base>; readonly incomplete?: ReadonlyArray<Base> }
@@ -125,7 +125,7 @@ const withProblems = (state: WriterState, changed: Partial<WriterState['problems
 })
 
 /** A full tail keeps its oldest entries, because only they continue the archive. */
-const follow = (state: WriterState, { checkpoint: head, entries, skipped = [] }: Progress, now: number): WriterState => {
+const follow = (state: WriterState, { checkpoint: head, entries, skipped = [] }: ArchiveProgress, now: number): WriterState => {
   const isKept = entries !== null && state.tail.bytes < maxTailBytes
   const tail = appendEntries(state.tail, isKept ? entries : skipped)
   if (isKept && head.replica.version === state.head?.replica.version)

@@ -22,7 +22,7 @@ export interface OutboxState<C> {
   readonly phase: Phase
   readonly session: Session | null
   /** The commands that have serials: the batches in flight, and those restored from closed pages. They go first. */
-  readonly batches: ReadonlyArray<Batch<C>>
+  readonly batches: ReadonlyArray<OutboxBatch<C>>
   readonly waiting: Queue<C>
 }
 
@@ -41,7 +41,7 @@ type Phase =
   | { readonly _tag: 'Registering' }
   /** The first batch is in flight, and so are those that were sent ahead. */
   | { readonly _tag: 'Sending'; readonly mayBeApplied: boolean }
-  | { readonly _tag: 'Stopped'; readonly outcome: Outcome }
+  | { readonly _tag: 'Stopped'; readonly outcome: OutboxOutcome }
 
 /** Commands wait in the order of their places, and a new one has the highest. */
 export interface QueuedCommand extends Placed {
@@ -74,7 +74,7 @@ export interface BatchId {
   readonly oldest?: number
 }
 
-export interface Batch<C> {
+export interface OutboxBatch<C> {
   readonly id: BatchId
   readonly commands: ReadonlyArray<C>
   /** True if a closed page has made it, and may have sent it. */
@@ -130,7 +130,7 @@ export interface Response {
 }
 
 /** How a command ends. `DispatchEnding` explains each case. */
-export type Outcome =
+export type OutboxOutcome =
   | { readonly _tag: 'Reduced'; readonly index: number; readonly answer?: unknown; readonly isExpired?: boolean }
   | { readonly _tag: 'Declined'; readonly index: number; readonly reason: unknown; readonly isExpired?: boolean }
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
@@ -143,11 +143,11 @@ export type Outcome =
   | { readonly _tag: 'Aborted' }
   | { readonly _tag: 'Indeterminate' }
 
-export type Outcomes<C> = ReadonlyArray<readonly [C, Outcome]>
+export type Outcomes<C> = ReadonlyArray<readonly [C, OutboxOutcome]>
 
 /** The commands that closed pages have left. */
 export interface RestoredCommands<C> {
-  readonly batches: ReadonlyArray<Batch<C>>
+  readonly batches: ReadonlyArray<OutboxBatch<C>>
   readonly waiting: ReadonlyArray<C>
 }
 
@@ -160,20 +160,20 @@ export type OutboxEvent<C> =
   /** A try of the first batch has begun, or has failed for sure. */
   | { readonly _tag: 'Tried'; readonly mayBeApplied: boolean }
   | ({ readonly _tag: 'Answered'; readonly context: OutboxContext } & Response)
-  | { readonly _tag: 'Withdrawn'; readonly commands: ReadonlyArray<C>; readonly outcome: Outcome }
+  | { readonly _tag: 'Withdrawn'; readonly commands: ReadonlyArray<C>; readonly outcome: OutboxOutcome }
   | { readonly _tag: 'UserChanged'; readonly message?: string | undefined }
-  | { readonly _tag: 'Stopped'; readonly outcome: Outcome }
+  | { readonly _tag: 'Stopped'; readonly outcome: OutboxOutcome }
 
 /** Each request cancels the one before it. */
 export type OutboxRequest<C> =
   | { readonly _tag: 'Gather'; readonly afterMs?: number }
   | { readonly _tag: 'Register' }
-  | { readonly _tag: 'Send'; readonly batch: Batch<C> }
+  | { readonly _tag: 'Send'; readonly batch: OutboxBatch<C> }
 
 export type OutboxEffect<C> =
   | OutboxRequest<C>
   /** Sends the batch at once. When it has become the first one, its `Send` only takes the response. */
-  | { readonly _tag: 'SendAhead'; readonly batch: Batch<C> }
+  | { readonly _tag: 'SendAhead'; readonly batch: OutboxBatch<C> }
   /** The command is accepted: write it to the offline journal, if there is one. */
   | { readonly _tag: 'Keep'; readonly command: C }
   /** These commands have no serials any more. */
@@ -187,9 +187,9 @@ type Next<C> = Transition<OutboxState<C>, OutboxEffect<C>>
 
 export const emptyOutbox: OutboxState<never> = { phase: { _tag: 'Idle' }, session: null, batches: [], waiting: queueOf([]) }
 
-export const indeterminate: Outcome = { _tag: 'Indeterminate' }
+export const indeterminate: OutboxOutcome = { _tag: 'Indeterminate' }
 
-export const refusal = (message: string): Outcome => ({
+export const refusal = (message: string): OutboxOutcome => ({
   _tag: 'Refused',
   message,
   ...(message === outdatedProblem && { isOutdated: true }),
@@ -204,7 +204,7 @@ export const countPending = ({ batches, waiting }: OutboxState<unknown>): number
 /** Up to `count` pending commands in order, without the applied batches, and without the first `skipped` others. */
 export const listUnapplied = <C>(
   { batches, waiting }: OutboxState<C>,
-  isApplied: (batch: Batch<C>) => boolean,
+  isApplied: (batch: OutboxBatch<C>) => boolean,
   skipped: number,
   count = Infinity,
 ): ReadonlyArray<C> => {
@@ -286,7 +286,7 @@ const linger = <C>(state: OutboxState<C>, effects: Effects<C>, callers: number, 
 
 /** Checks the next commands again: a page that began offline learns its limits only from its first server. */
 export const dropRejected = <C extends QueuedCommand>(state: OutboxState<C>, context: OutboxContext): Next<C> => {
-  const rejectionOf = (command: C): Outcome | null => findRejection(command, context)
+  const rejectionOf = (command: C): OutboxOutcome | null => findRejection(command, context)
   const isClean = itemsOf(state.waiting, defaultMaxUnanswered).every((command) => rejectionOf(command) === null)
   return isClean ? [state, []] : settleWaiting(state, [], rejectionOf)
 }
@@ -327,10 +327,10 @@ export const addBatch = <C extends QueuedCommand>(
   }
 }
 
-const wasSentAhead = ({ id }: Batch<unknown>): boolean => id.oldest !== undefined
+const wasSentAhead = ({ id }: OutboxBatch<unknown>): boolean => id.oldest !== undefined
 
 /** The first batch, and those that were sent ahead. The restored batches of a page wait for their turn. */
-const inFlight = <C>({ batches }: OutboxState<C>): ReadonlyArray<Batch<C>> => batches.filter((batch, i) => i === 0 || wasSentAhead(batch))
+const inFlight = <C>({ batches }: OutboxState<C>): ReadonlyArray<OutboxBatch<C>> => batches.filter((batch, i) => i === 0 || wasSentAhead(batch))
 
 const send = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => [
   { ...state, phase: { _tag: 'Sending', mayBeApplied: true } },
@@ -388,7 +388,7 @@ const endBatches = <C>(state: OutboxState<C>, count: number, outcomes: Outcomes<
  * Cancels commands. One that may be in a log stays in its batch, because a retry must be identical. Its caller gets
  * `Indeterminate`.
  */
-const withdraw = <C extends Placed>(state: OutboxState<C>, commands: ReadonlyArray<C>, outcome: Outcome): Next<C> => {
+const withdraw = <C extends Placed>(state: OutboxState<C>, commands: ReadonlyArray<C>, outcome: OutboxOutcome): Next<C> => {
   const { phase } = state
   const isInFlight =
     phase._tag === 'Sending' && inFlight(state).some((batch) => commands.some((command) => batch.commands.includes(command)))
@@ -409,11 +409,11 @@ const unbatch = <C extends Placed>(state: OutboxState<C>): Next<C> => {
 const settleWaiting = <C extends Placed>(
   state: OutboxState<C>,
   effects: Effects<C>,
-  outcomeOf: (command: C) => Outcome | null,
+  outcomeOf: (command: C) => OutboxOutcome | null,
   among = itemsOf(state.waiting),
 ): Next<C> => {
   let { waiting } = state
-  const outcomes: [C, Outcome][] = []
+  const outcomes: [C, OutboxOutcome][] = []
   for (const command of among) {
     const outcome = outcomeOf(command)
     const rest = outcome === null ? waiting : without(waiting, command)
@@ -427,7 +427,7 @@ const keysNotInForce =
   'Idempotency keys wait until every member has rxraft 0.10.0 or later. Finish the upgrade, and repeat the call a moment later.'
 
 /** The outcome of a command that must not be sent. Null if it may be. */
-const findRejection = ({ bytes, since, keyed }: QueuedCommand, context: OutboxContext): Outcome | null => {
+const findRejection = ({ bytes, since, keyed }: QueuedCommand, context: OutboxContext): OutboxOutcome | null => {
   const { version, takesKeys, maxCommandBytes, tooLong } = context
   if (bytes + envelopeBytes > maxCommandBytes) return { _tag: 'Overloaded', limit: 'maxCommandBytes', ...(tooLong && { message: tooLong }) }
   if (version === 0) return null
@@ -436,7 +436,7 @@ const findRejection = ({ bytes, since, keyed }: QueuedCommand, context: OutboxCo
 }
 
 /** The outcome of the command at position `i` of an applied batch. */
-const outcomeAt = ({ index, problems, replies }: Reduced, i: number, { since, keyed }: QueuedCommand): Outcome => {
+const outcomeAt = ({ index, problems, replies }: Reduced, i: number, { since, keyed }: QueuedCommand): OutboxOutcome => {
   const reply = replies?.[i] ?? null
   if (reply !== null) {
     const { isDeclined, value, ...expiry } = forReaders(reply)
@@ -456,15 +456,15 @@ const outcomeAt = ({ index, problems, replies }: Reduced, i: number, { since, ke
   return isNotInForce(message) ? { _tag: 'NotInForce', since, message } : { _tag: 'Threw', index, message }
 }
 
-const withOutcome = <C>(commands: ReadonlyArray<C>, outcome: Outcome): Outcomes<C> => commands.map((command) => [command, outcome])
+const withOutcome = <C>(commands: ReadonlyArray<C>, outcome: OutboxOutcome): Outcomes<C> => commands.map((command) => [command, outcome])
 
-const reject = <C>(commands: ReadonlyArray<C>, outcome: Outcome): OutboxEffect<C> => ({
+const reject = <C>(commands: ReadonlyArray<C>, outcome: OutboxOutcome): OutboxEffect<C> => ({
   _tag: 'Reject',
   outcomes: withOutcome(commands, outcome),
 })
 
 /** Gives up all commands. Those that have serials may still be applied, so they are `Indeterminate`. */
-const abandonAll = <C>({ batches, waiting }: OutboxState<C>, outcome: Outcome): Outcomes<C> => [
+const abandonAll = <C>({ batches, waiting }: OutboxState<C>, outcome: OutboxOutcome): Outcomes<C> => [
   ...batches.flatMap(({ commands }) => withOutcome(commands, indeterminate)),
   ...withOutcome(itemsOf(waiting), outcome),
 ]

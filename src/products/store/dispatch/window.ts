@@ -2,7 +2,7 @@ import { defaultMaxUnanswered } from '../../service/limits.js'
 import type { Transition } from '../../../transition.js'
 import {
   addBatch,
-  type Batch,
+  type OutboxBatch,
   countFitting,
   dropRejected,
   type OutboxContext,
@@ -33,7 +33,7 @@ const maxBytesInFlight = 256 << 10
 /** A batch with such a command may be fenced, and a fence would leave a gap in the serials. So it travels alone. */
 const isBound = ({ term }: QueuedCommand): boolean => term !== undefined
 
-const fitsWindow = (batches: ReadonlyArray<Batch<QueuedCommand>>): boolean => {
+const fitsWindow = (batches: ReadonlyArray<OutboxBatch<QueuedCommand>>): boolean => {
   const commands = batches.flatMap((batch) => batch.commands)
   const fits = commands.length <= defaultMaxUnanswered && countFitting(commands, maxBytesInFlight) === commands.length
   return fits && batches.length <= maxBatchesInFlight && !commands.some(isBound)

@@ -1,7 +1,7 @@
 import type { Transition } from '../../../transition.js'
-import type { Batch, BatchId } from '../dispatch/outbox.js'
+import type { OutboxBatch, BatchId } from '../dispatch/outbox.js'
 import type { StoreEntry } from '../log/entry.js'
-import type { Answer, BatchName, Changes, Read, Snapshot, Welcome } from './messages.js'
+import type { AnswerMessage, BatchName, Changes, Read, Snapshot, Welcome } from './messages.js'
 
 /*
  * The client side of the protocol between a page (a browser tab, or another process) and its servers. Guarantees:
@@ -38,7 +38,7 @@ type Phase =
   | { readonly _tag: 'Connecting'; readonly resumable: { readonly user: string | null } | null }
   | { readonly _tag: 'Loading' | 'Following'; readonly welcome: Welcome }
   /** The answer has overtaken its changes. If they do not come, the next server is asked again. */
-  | { readonly _tag: 'Confirming'; readonly welcome: Welcome; readonly answer: Answer }
+  | { readonly _tag: 'Confirming'; readonly welcome: Welcome; readonly answer: AnswerMessage }
   | { readonly _tag: 'Closed' }
 
 export type WholeSnapshot = Snapshot & { readonly text: string }
@@ -49,7 +49,7 @@ interface PageProgress extends Pick<ClientState, 'history' | 'appliedIndex'> {
   readonly user: string | null
 }
 
-export type IncomingMessage = Welcome | WholeSnapshot | Changes | Answer | Read | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
+export type IncomingMessage = Welcome | WholeSnapshot | Changes | AnswerMessage | Read | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
 
 export type ClientEvent =
   | IncomingMessage
@@ -58,7 +58,7 @@ export type ClientEvent =
   /** The socket is open. */
   | { readonly _tag: 'Opened'; readonly token: string | null }
   /** The outbox asks for a batch to be reduced, or without one for a session. */
-  | { readonly _tag: 'Requested'; readonly batch: Omit<Batch<unknown>, 'commands'> | undefined }
+  | { readonly _tag: 'Requested'; readonly batch: Omit<OutboxBatch<unknown>, 'commands'> | undefined }
   /** The request may go over this connection: the page follows its server, and has stored the serials. */
   | { readonly _tag: 'Sendable'; readonly entry: StoreEntry }
 
@@ -83,7 +83,7 @@ export type ClientEffect =
   /** A message that the step lets through is its own effect: the page takes it. */
   | Welcome
   | ((WholeSnapshot | Changes) & Pick<ClientState, 'session'>)
-  | Answer
+  | AnswerMessage
   | Read
   /** Replaces the timer, which ends with `TimedOut`. The first one runs from the beginning. */
   | ArmTimer

@@ -164,7 +164,7 @@ export type ServerMessage = shape.TypeOf<typeof ServerMessage>
 export type Welcome = Extract<ServerMessage, { readonly _tag: 'Welcome' }>
 export type Snapshot = Extract<ServerMessage, { readonly _tag: 'Snapshot' }>
 export type Changes = Extract<ServerMessage, { readonly _tag: 'Changes' }>
-export type Answer = Extract<ServerMessage, { readonly _tag: 'Answer' }>
+export type AnswerMessage = Extract<ServerMessage, { readonly _tag: 'Answer' }>
 
 /** With which code a server closes a connection. */
 export const closeCodes = {

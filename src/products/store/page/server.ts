@@ -1,6 +1,6 @@
 import type { Transition } from '../../../transition.js'
 import {
-  type Answer,
+  type AnswerMessage,
   type Ask,
   closeCodes,
   type Hello,
@@ -67,7 +67,7 @@ export type ServerEvent<U> =
   | { readonly _tag: 'Granted'; readonly user: U }
   | { readonly _tag: 'Refused' }
   | CaughtUp
-  | Answer
+  | AnswerMessage
   | Failed
 
 export type ServerEffect<U> =

@@ -3,7 +3,7 @@ import { fromJson, stateToJson } from '../../../values/json.js'
 import { isRecord } from '../../../values/state.js'
 import { isLarge, LargeField } from './largeField.js'
 import { ProxiedParts } from './proxiedParts.js'
-import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
+import { type RowAccess, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { type FieldListener, WatchedObject } from './watchedObject.js'
 
 /*
@@ -127,7 +127,7 @@ export class GivenRow implements RowDraft {
     }
   }
 
-  #prepare(key: PropertyKey | null, access: Access): void {
+  #prepare(key: PropertyKey | null, access: RowAccess): void {
     if (key === null) for (const one of this.#keys()) this.#followInUse(one)
     if (typeof key !== 'string') return
     this.#followInUse(key)

@@ -18,10 +18,10 @@ export interface RowDraft {
   readonly given: ReadonlyArray<unknown>
 }
 
-export type Access = 'Read' | 'Write'
+export type RowAccess = 'Read' | 'Write'
 
 /** Is called before the access. The key is null if the reducer lists all keys. */
-export type AccessListener = (key: PropertyKey | null, access: Access) => void
+export type AccessListener = (key: PropertyKey | null, access: RowAccess) => void
 
 type MutableRecord = Record<PropertyKey, unknown>
 

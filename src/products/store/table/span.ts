@@ -1,7 +1,7 @@
 import { hasSameItems } from '../../../hasSameItems.js'
 import { type Contents, headOfEntry, type Index, isSameIndex } from '../../../values/rows/contents.js'
 import { above, type Lines, linesIn, rankOf } from '../../../values/rows/lines.js'
-import { missingIn, type RequiredFields, type Run, runsWithValues } from '../../../values/rows/nulls.js'
+import { missingIn, type RequiredFields, type RankRun, runsWithValues } from '../../../values/rows/nulls.js'
 import { headOfKey, headOfLine, keyOfHead } from '../../../values/rows/order.js'
 import { sharedChangesBetween } from './changes.js'
 import type { Reach } from '../../../values/tableInternals.js'
@@ -16,7 +16,7 @@ export interface Span {
   /** It is built. Null: the order is that of the keys. */
   readonly index: Index | null
   /** In the order of reading. None is empty. */
-  readonly runs: ReadonlyArray<Run>
+  readonly runs: ReadonlyArray<RankRun>
   readonly size: number
   readonly required: RequiredFields
   readonly isReversed: boolean
@@ -51,7 +51,7 @@ export const spanOf = (contents: Contents, index: Index | null, bounds: SpanBoun
     if (isReversed) end = Math.min(end, rankOf(tree, last))
     else start = Math.max(start, rankOf(tree, above(last)))
   }
-  const runs: Run[] = []
+  const runs: RankRun[] = []
   let size = 0
   let cutAt: number | null = null
   for (const [from, to] of runsWithValues(tree, [start, end], required, isReversed)) {

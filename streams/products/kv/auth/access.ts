@@ -81,7 +81,7 @@ export const rightsFor = (command: KvCommand): ReadonlyArray<Right> => {
 }
 
 /** The users of a store, and the one place that decides what each of them may do. */
-export class Access {
+export class KvAccess {
   /**
    * By the hash of their token, so that the time of a look-up reveals nothing about a token. Null: everyone may do
    * everything.

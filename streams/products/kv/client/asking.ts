@@ -41,7 +41,7 @@ export const checkCall = <O extends CallOptions, Name extends string>(options: O
   signalIn<O, Name>(options, names)
 }
 
-export type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: Tag }>
+export type KvAnswerOf<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: Tag }>
 
 /** A command, and what its answer means to users. */
 export interface Question<A, C extends KvCommand = KvCommand> {
@@ -70,7 +70,7 @@ export const asking = ({ execute }: Core, defaultMs: number) => {
   const beginWith = (command: commands.Command, given: KvReadOptions): Observable<Outcome> =>
     begin(command, timeoutOf(given, defaultMs), consistencyOf(given), given.signal)
 
-  const page = (range: KeyRange, query: RangeOptions & KvReadOptions = {}): Observable<Answer<'Ranged'>> =>
+  const page = (range: KeyRange, query: RangeOptions & KvReadOptions = {}): Observable<KvAnswerOf<'Ranged'>> =>
     beginWith(either.right(rangeCommand(range, query)), query).pipe(map(answerIn), map(expecting('Ranged')))
 
   return {
@@ -90,7 +90,7 @@ export const asking = ({ execute }: Core, defaultMs: number) => {
       ),
     page,
     /** All pages from the first one on. They show one group at the revision of the first. */
-    pages: (range: KeyRange, given: CallOptions): Observable<Answer<'Ranged'>> =>
+    pages: (range: KeyRange, given: CallOptions): Observable<KvAnswerOf<'Ranged'>> =>
       allPages((part, revision) => page(part, { ...given, ...(revision !== null && { revision }) }), range),
   }
 }
@@ -98,16 +98,16 @@ export const asking = ({ execute }: Core, defaultMs: number) => {
 export type Asking = ReturnType<typeof asking>
 
 /** The revision at which to read the pages after this first one. Null: the present, since several shards have none. */
-export const revisionOfPages = ({ revision, parts }: Answer<'Ranged'>): Revision | null => (parts === undefined ? revision : null)
+export const revisionOfPages = ({ revision, parts }: KvAnswerOf<'Ranged'>): Revision | null => (parts === undefined ? revision : null)
 
 /** All pages of a range. `page` reads the first at the present revision (null), and the others at that of the first. */
 export const allPages = (
-  page: (range: KeyRange, revision: Revision | null) => Observable<Answer<'Ranged'>>,
+  page: (range: KeyRange, revision: Revision | null) => Observable<KvAnswerOf<'Ranged'>>,
   range: KeyRange,
-): Observable<Answer<'Ranged'>> =>
+): Observable<KvAnswerOf<'Ranged'>> =>
   page(range, null).pipe(
     mergeMap((first) => {
-      const after = ({ kvs }: Answer<'Ranged'>): KeyRange => ({ ...range, start: asKey(`${kvs.at(-1)!.key}\0`) })
+      const after = ({ kvs }: KvAnswerOf<'Ranged'>): KeyRange => ({ ...range, start: asKey(`${kvs.at(-1)!.key}\0`) })
       return of(first).pipe(expand((last) => (last.more ? page(after(last), revisionOfPages(first)) : EMPTY)))
     }),
   )
@@ -136,10 +136,10 @@ export const answerIn = (outcome: Outcome): KvAnswer => {
 /** Takes answers of these kinds. The servers give no other, unless they run another version. */
 export const expecting =
   <Tag extends KvAnswer['_tag']>(...tags: ReadonlyArray<Tag>) =>
-  (answer: KvAnswer): Answer<Tag> => {
+  (answer: KvAnswer): KvAnswerOf<Tag> => {
     if (isOneOf(answer, tags)) return answer
     throw new Error(`A ${tags.join(' or ')} was asked for and a ${answer._tag} came: do all servers run the same version?`)
   }
 
-const isOneOf = <Tag extends KvAnswer['_tag']>(answer: KvAnswer, tags: ReadonlyArray<Tag>): answer is Answer<Tag> =>
+const isOneOf = <Tag extends KvAnswer['_tag']>(answer: KvAnswer, tags: ReadonlyArray<Tag>): answer is KvAnswerOf<Tag> =>
   (tags as ReadonlyArray<string>).includes(answer._tag)

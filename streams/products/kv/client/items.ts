@@ -1,7 +1,7 @@
 import type { KeyValue } from '../../../../src/products/kv/keyValue.js'
 import { textOfKey } from '../text.js'
 import type { WatchMessage } from '../transport.js'
-import type { Answer } from './asking.js'
+import type { KvAnswerOf } from './asking.js'
 
 /** A version of a key, as users see it. */
 export interface KvItem<Value = Uint8Array> {
@@ -64,7 +64,7 @@ export const itemOf = (kv: KeyValue): KvItem => ({ ...kv, key: textOfKey(kv.key)
 
 export const itemOrNull = (kv: KeyValue | null): KvItem | null => (kv === null ? null : itemOf(kv))
 
-export const pageOf = ({ revision, kvs, more, count }: Answer<'Ranged'>): KvPage => ({
+export const pageOf = ({ revision, kvs, more, count }: KvAnswerOf<'Ranged'>): KvPage => ({
   revision,
   items: kvs.map(itemOf),
   more,

@@ -5,7 +5,7 @@ import type { KvAnswer } from '../../../../src/products/kv/result.js'
 import { checkNames } from '../../../../src/options/names.js'
 import { known } from '../../../../src/options/given.js'
 import { checkRange, rangeCommand, rangeNames, type RangeOptions } from '../rangeOptions.js'
-import { type Answer, expecting, type Question } from './asking.js'
+import { type KvAnswerOf, expecting, type Question } from './asking.js'
 import * as commands from './commands.js'
 import { itemOrNull, type KvConflict, type KvDeleted, type KvItem, type KvPage, type KvWritten, pageOf } from './items.js'
 
@@ -15,12 +15,12 @@ export type KvOperation<A> = Question<A, TxnOp>
 const question = <A, C extends KvCommand, Tag extends KvAnswer['_tag']>(
   command: commands.Command<C>,
   tags: ReadonlyArray<Tag>,
-  answerOf: (answer: Answer<Tag>) => A,
+  answerOf: (answer: KvAnswerOf<Tag>) => A,
 ): Question<A, C> => ({ command, answerOf: (answer) => answerOf(expecting(...tags)(answer)) })
 
-const writtenOf = ({ revision }: Answer<'Written'>): KvWritten => ({ revision })
+const writtenOf = ({ revision }: KvAnswerOf<'Written'>): KvWritten => ({ revision })
 
-const deletedOf = ({ revision, deleted }: Answer<'Deleted'>): KvDeleted => ({ revision, deleted })
+const deletedOf = ({ revision, deleted }: KvAnswerOf<'Deleted'>): KvDeleted => ({ revision, deleted })
 
 /**
  * The operations of a transaction. They take and answer the same as the methods of a client with these names. Each

@@ -13,7 +13,7 @@ import { closed, historyEnded, indeterminate, type Outcome, overloaded, refused 
 import { Queue } from './queue.js'
 import { ServerChoice } from './serverChoice.js'
 import { Session } from '../../service/session.js'
-import { judge, type Verdict } from './verdict.js'
+import { judge, type DeliveryVerdict } from './verdict.js'
 import { isolated } from '../../../base/rx/isolated.js'
 
 /** One timer checks all operations at this interval, so a deadline may be late by as much. */
@@ -243,7 +243,7 @@ export class Operations {
     this.schedule()
   }
 
-  private conclude(operation: Operation, verdict: Verdict): void {
+  private conclude(operation: Operation, verdict: DeliveryVerdict): void {
     switch (verdict._tag) {
       case 'Ended':
         return this.end(operation, verdict.outcome)

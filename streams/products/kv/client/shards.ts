@@ -27,7 +27,7 @@ import type { Signal } from '../../../base/abort.js'
 import { atOnce } from '../../../base/rx/atOnce.js'
 import { type Groups, KnownParts, Refused } from '../router/groups.js'
 import { readRange } from '../router/ranges.js'
-import { type Watched, watchPrefix } from '../router/watches.js'
+import { type WatchedMessage, watchPrefix } from '../router/watches.js'
 import { transportTo, type WatchMessage } from '../transport.js'
 import { WatchError } from '../watchError.js'
 import { answerIn } from './asking.js'
@@ -111,7 +111,7 @@ export class Shards {
    * A watch from a revision begins at the group that is known. That may be down, or may have compacted a revision that
    * is not its own. Then it begins again if the machines name another group.
    */
-  private atHolder(prefix: Key, watch$: Observable<Watched>): Observable<Watched> {
+  private atHolder(prefix: Key, watch$: Observable<WatchedMessage>): Observable<WatchedMessage> {
     const holder = (): number => this.parts.groupOf({ _tag: 'Range', range: withPrefix(prefix) })
     return defer(() => {
       const asked = holder()
@@ -121,8 +121,8 @@ export class Shards {
           filter(() => holder() !== asked),
           take(1),
         )
-      const again = (): Observable<Watched> => this.atHolder(prefix, watch$)
-      const afterError = (error: unknown): Observable<Watched> =>
+      const again = (): Observable<WatchedMessage> => this.atHolder(prefix, watch$)
+      const afterError = (error: unknown): Observable<WatchedMessage> =>
         hasBegun || !(error instanceof WatchError) || error.reason._tag !== 'Compacted'
           ? throwError(() => error)
           : moved(merge(...this.options.endpoints.map((endpoint) => this.locateAt(endpoint)))).pipe(

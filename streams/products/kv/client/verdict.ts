@@ -6,7 +6,7 @@ import type { Delivery } from '../transport.js'
 import type { Outcome } from './outcome.js'
 
 /** The meaning of a delivery for one operation of the batch. */
-export type Verdict =
+export type DeliveryVerdict =
   | { readonly _tag: 'Ended'; readonly outcome: Outcome }
   /** Nothing was done. */
   | { readonly _tag: 'Again' }
@@ -28,16 +28,16 @@ export type ServerCondition =
   /** It refuses batches of this size. */
   | { readonly _tag: 'TakesLess' }
 
-export interface Judged {
-  readonly verdicts: ReadonlyArray<Verdict>
+export interface JudgedDelivery {
+  readonly verdicts: ReadonlyArray<DeliveryVerdict>
   readonly condition: ServerCondition
 }
 
-const again: Verdict = { _tag: 'Again' }
+const again: DeliveryVerdict = { _tag: 'Again' }
 
 /** Interprets a delivery for a batch of `count` operations. */
-export const judge = (count: number, delivery: Delivery): Judged => {
-  const all = (verdict: Verdict): ReadonlyArray<Verdict> => Array<Verdict>(count).fill(verdict)
+export const judge = (count: number, delivery: Delivery): JudgedDelivery => {
+  const all = (verdict: DeliveryVerdict): ReadonlyArray<DeliveryVerdict> => Array<DeliveryVerdict>(count).fill(verdict)
   switch (delivery._tag) {
     case 'Answered':
       if (delivery.replies.length === count) return judgeReplies(delivery.replies)
@@ -65,17 +65,17 @@ export const judge = (count: number, delivery: Delivery): Judged => {
 }
 
 /** A request that is too large by itself fails at every try. */
-const tooLarge = (message: string): Verdict => ({
+const tooLarge = (message: string): DeliveryVerdict => ({
   _tag: 'Ended',
   outcome: { _tag: 'Refused', refusal: { _tag: 'Malformed', reason: message }, message },
 })
 
-const judgeReplies = (replies: ReadonlyArray<KvReply>): Judged => ({
+const judgeReplies = (replies: ReadonlyArray<KvReply>): JudgedDelivery => ({
   verdicts: replies.map(verdictOf),
   condition: replies.map(conditionOf).find(({ _tag }) => _tag !== 'Leads') ?? leads,
 })
 
-const verdictOf = (reply: KvReply): Verdict => {
+const verdictOf = (reply: KvReply): DeliveryVerdict => {
   if (reply._tag === 'Overloaded' && !isTemporary(reply.limit)) return tooLarge(replyMessage(reply))
   if (isFailure(reply))
     return reply._tag === 'Indeterminate' ? { _tag: 'InDoubt', why: 'the server stopped leading before it knew' } : again

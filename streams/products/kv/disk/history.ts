@@ -7,7 +7,7 @@ import type { Database } from './database.js'
 import { copied, positionIn, positionOf, revisionIn, rowOf, unordered } from './rowKeys.js'
 import { encodeRecord, readRecord, type Sums } from './record.js'
 import { checksumOf } from './row.js'
-import { before, type Versions } from './versions.js'
+import { before, type DiskVersions } from './versions.js'
 import type { WrittenKeys } from './writtenKeys.js'
 
 /** So many changes are encoded at once: a few milliseconds of work. */
@@ -91,7 +91,7 @@ function* chunksOf<T>(pages: Pages<T>): Generator<ReadonlyArray<T>, void> {
  */
 export const compact = (
   database: Database,
-  versions: Versions,
+  versions: DiskVersions,
   { from, to, goesOn }: { readonly from: Revision; readonly to: Revision; readonly goesOn: (reached: Revision) => boolean },
 ): Promise<void> => {
   const removeAt = (key: Key, row: Buffer | null): void => {

@@ -1,4 +1,4 @@
-import { Reader, Writer } from '../../../../src/products/kv/bytes.js'
+import { KvReader, Writer } from '../../../../src/products/kv/bytes.js'
 import type { Key } from '../../../../src/products/service/key.js'
 import { keyValueCodec, readLease } from '../../../../src/products/kv/keyCodec.js'
 import type { KeyValue, Write } from '../../../../src/products/kv/keyValue.js'
@@ -34,14 +34,14 @@ export const encodeRecord = ({ key, kv }: Write, { keys, pastBytes }: Sums): Buf
 /** Throws if the row is damaged, as `readRecord` does. */
 export const readSums = (row: Uint8Array): Sums => sumsIn(readRow(row))
 
-const sumsIn = (reader: Reader): Sums => ({ keys: reader.number(), pastBytes: reader.number() })
+const sumsIn = (reader: KvReader): Sums => ({ keys: reader.number(), pastBytes: reader.number() })
 
 export const readRecord = (row: Uint8Array): ChangeRecord => recordIn(readRow(row))
 
 /** The same without a copy of the value, which keeps the row in memory. */
 export const lendRecord = (row: Uint8Array): ChangeRecord => recordIn(readRow(row, Lending))
 
-const recordIn = (reader: Reader): ChangeRecord => {
+const recordIn = (reader: KvReader): ChangeRecord => {
   const before = sumsIn(reader)
   if (!reader.flag()) return { before, key: reader.key(), kv: null }
   const kv = keyValueCodec.read(reader)
@@ -56,7 +56,7 @@ export const versionOf = (position: Buffer, row: Uint8Array): Buffer => {
 
 /** The same without a text for the key. It is valid until the next call. Null for a long key, or for no record. */
 export const lendVersionOf = (position: Uint8Array, record: Uint8Array): Uint8Array | null => {
-  const reader = new Reader(record)
+  const reader = new KvReader(record)
   sumsIn(reader)
   const isThere = reader.flag()
   if (isThere) readLease(reader)
@@ -64,7 +64,7 @@ export const lendVersionOf = (position: Uint8Array, record: Uint8Array): Uint8Ar
   return reader.sound ? lendRow(record, reader.offset - length, reader.offset, position, isThere) : null
 }
 
-class Lending extends Reader {
+class Lending extends KvReader {
   override bytes(): Uint8Array {
     return this.view()
   }

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { Reader, type Writer } from '../../../../src/products/kv/bytes.js'
+import { KvReader, type Writer } from '../../../../src/products/kv/bytes.js'
 import { Damage } from './damage.js'
 
 export const checksumBytes = 4
@@ -14,10 +14,10 @@ export const takeRow = (writer: Writer): Buffer => {
 }
 
 /** Reads the value of a row. Throws if it is damaged. */
-export const readRow = (row: Uint8Array, Of = Reader): Reader => {
+export const readRow = (row: Uint8Array, Of = KvReader): KvReader => {
   const end = row.length - checksumBytes
   const body = row.subarray(0, Math.max(0, end))
-  if (end < 0 || new Reader(row.subarray(end, end + checksumBytes)).word() !== crc32(body)) throw new Damage('a checksum does not match')
+  if (end < 0 || new KvReader(row.subarray(end, end + checksumBytes)).word() !== crc32(body)) throw new Damage('a checksum does not match')
   return new Of(body)
 }
 

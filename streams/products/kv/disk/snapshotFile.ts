@@ -1,13 +1,13 @@
 import { crc32 } from 'node:zlib'
 import type { either } from 'fp-ts'
-import { type BadBytes, Reader } from '../../../../src/products/kv/bytes.js'
+import { type BadBytes, KvReader } from '../../../../src/products/kv/bytes.js'
 import type { LargeBytes } from '../../../storage/disk/largeBytes.js'
 
 const windowBytes = 1 << 20
 const checksumBytes = 4
 
 /** Reads a snapshot from its file, a part at a time. Where it ends, its checksum must be right. */
-export class SnapshotFile extends Reader {
+export class SnapshotFile extends KvReader {
   private readonly end: number
   private position = 0
   private sum = 0
@@ -27,7 +27,7 @@ export class SnapshotFile extends Reader {
   }
 
   override done<A>(value: A): either.Either<BadBytes, A> {
-    if (this.position === this.end && new Reader(this.file.read(this.end, this.file.size)).word() !== this.sum)
+    if (this.position === this.end && new KvReader(this.file.read(this.end, this.file.size)).word() !== this.sum)
       this.fail('its checksum does not match')
     return super.done(value)
   }

@@ -48,7 +48,7 @@ interface Found {
 }
 
 /** Reads the tables of the history. */
-export class Versions {
+export class DiskVersions {
   constructor(
     private readonly database: Pick<Database, 'changes' | 'versions'>,
     /** Called with the revision of each read, before it. */
@@ -273,7 +273,7 @@ class KeysAt extends TimeSlicedMap<Key, KeyValue> {
   private readonly groups = new LongKeyGroups()
 
   constructor(
-    private readonly versions: Versions,
+    private readonly versions: DiskVersions,
     private readonly at: Revision,
     private readonly sizeNow: () => number,
   ) {

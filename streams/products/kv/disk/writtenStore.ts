@@ -14,7 +14,7 @@ import type { Readers } from './readers.js'
 import type { StateFile } from './stateFiles.js'
 import { writeState } from './stateRow.js'
 import { type MemoryTables, readingTables, tablesOf, writeCount, writeTables } from './tables.js'
-import { Versions } from './versions.js'
+import { DiskVersions } from './versions.js'
 import { WrittenKeys } from './writtenKeys.js'
 
 /** A store as it was at some moment, and the edits that led there from the last one that was written. */
@@ -34,7 +34,7 @@ export interface Opened {
 
 /** The store in a file. Its moments are written one after another, each as a whole. */
 export class WrittenStore {
-  private readonly versions: Versions
+  private readonly versions: DiskVersions
   private readonly history: HistoryWriter
   /** Resolves when the compaction that runs has ended. */
   compacting: Promise<void> | null = null
@@ -57,7 +57,7 @@ export class WrittenStore {
     }
     const keys = new WrittenKeys(filter)
     this.history = new HistoryWriter(file.database, { keys: 0, pastBytes: 0 }, keys)
-    this.versions = new Versions(file.database, note, readers.onFailure, keys)
+    this.versions = new DiskVersions(file.database, note, readers.onFailure, keys)
   }
 
   /** For a new file. An empty filter for its `keys` makes the first write of each key faster. */

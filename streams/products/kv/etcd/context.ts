@@ -5,7 +5,7 @@ import { anonymous, isQuery, type KvCommand, type KvRequest } from '../../../../
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage } from '../../../../src/products/kv/result.js'
 import { versionOf } from '../../../../src/products/kv/versions.js'
 import { isTemporary } from '../../../../src/raft/error.js'
-import { type Access, type Right, rightsFor } from '../auth/access.js'
+import { type KvAccess, type Right, rightsFor } from '../auth/access.js'
 import type { Gateway } from '../gateway/gateway.js'
 import type { GatewayOutcome } from '../gateway/outcome.js'
 import type { StoreUsers } from '../auth/storeUsers.js'
@@ -13,7 +13,7 @@ import type { KvServer } from '../server/kvServer.js'
 import type { ReadOptions } from '../../../sinks/reads.js'
 import type { ServerHealth } from '../health.js'
 import type { ClientUrls } from './clientUrls.js'
-import type { Call } from './grpc.js'
+import type { GrpcCall } from './grpc.js'
 import type { ChangeMembers } from './memberChanges.js'
 import type { Header } from './messages/kv.js'
 import { failure, other, type Status } from './status.js'
@@ -27,7 +27,7 @@ export interface EtcdContext {
   /** The users in the store. */
   readonly users: StoreUsers
   /** The operator's users. They count until users are enabled in the store. */
-  readonly access: Access
+  readonly access: KvAccess
   readonly timeoutMs: number
   readonly scheduler: SchedulerLike
   /** Where each server answers etcd's clients. */
@@ -67,7 +67,7 @@ export const idsOf = (server: Pick<KvServer, 'id' | 'store'>): EtcdContext['ids'
 /** Executes a command for the user of this call, here or at the leader. Fails with a `Status`. */
 export const execute = (
   context: EtcdContext,
-  call: Call,
+  call: GrpcCall,
   command: KvCommand,
   consistency: Required<ReadOptions>['consistency'] = 'linearizable',
 ): Observable<KvAnswer> => {

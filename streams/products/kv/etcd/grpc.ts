@@ -13,7 +13,7 @@ import type { ReportBug } from '../../../base/http/bugs.js'
  * responses. Each message has five bytes in front of it: a flag for compression, and its length. Trailers say how the
  * call ended.
  */
-export type Method = (requests$: Observable<Uint8Array>, call: Call) => Observable<Uint8Array>
+export type Method = (requests$: Observable<Uint8Array>, call: GrpcCall) => Observable<Uint8Array>
 
 /** How messages become bytes. */
 export interface Codec {
@@ -30,7 +30,7 @@ export const protobuf: Codec = {
 /** The methods by their paths. */
 export type Methods = Pick<ReadonlyMap<string, Method>, 'get'>
 
-export interface Call {
+export interface GrpcCall {
   readonly headers: Readonly<Record<string, string | ReadonlyArray<string> | undefined>>
   readonly codec: Codec
   /** True while the client takes no more bytes. */
@@ -43,7 +43,7 @@ export interface Call {
 const shortBytes = 4_096
 
 /** Passes on the values from which answers are made, in order. A value for a long answer waits for its memory. */
-export const whenReserved = <A>({ reserve }: Call, bytesOf: (value: A) => number): MonoTypeOperatorFunction<A> =>
+export const whenReserved = <A>({ reserve }: GrpcCall, bytesOf: (value: A) => number): MonoTypeOperatorFunction<A> =>
   concatMap((value) => {
     const bytes = bytesOf(value)
     return bytes <= shortBytes ? of(value) : reserve(bytes).pipe(map(() => value))
@@ -54,7 +54,7 @@ export const unary =
   <Request, Response>(
     request: Message<Request>,
     response: Message<Response>,
-    answer: (request: Request, call: Call) => Observable<Response>,
+    answer: (request: Request, call: GrpcCall) => Observable<Response>,
   ): Method =>
   (requests$, call) =>
     new Observable((subscriber) => {
@@ -90,12 +90,12 @@ export const streaming =
   <Request, Response>(
     request: Message<Request>,
     response: Message<Response>,
-    answer: (requests$: Observable<Request>, call: Call) => Observable<Response>,
+    answer: (requests$: Observable<Request>, call: GrpcCall) => Observable<Response>,
   ): Method =>
   (requests$, call) =>
     answer(requests$.pipe(map((bytes) => decoded(call, request, bytes))), call).pipe(map((value) => call.codec.encode(response, value)))
 
-const decoded = <A>({ codec }: Call, message: Message<A>, bytes: Uint8Array): A => {
+const decoded = <A>({ codec }: GrpcCall, message: Message<A>, bytes: Uint8Array): A => {
   try {
     return codec.decode(message, bytes)
   } catch (error) {
@@ -156,7 +156,7 @@ export const answerCall = (methods: Methods, bounds: CallBounds, stream: Stream)
   const answers = new AnswerBudget(budgets, { left: () => stream.waitingBytes, cut }, (isPaused) =>
     paused$?.next(isPaused || stream.waitingBytes > 0),
   )
-  const call: Call = {
+  const call: GrpcCall = {
     headers,
     codec: protobuf,
     paused$: defer(() => (paused$ ??= new BehaviorSubject(stream.waitingBytes > 0))),

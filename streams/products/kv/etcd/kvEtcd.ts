@@ -2,7 +2,7 @@ import type { AddressInfo, Server, Socket } from 'node:net'
 import { AsyncSubject, Observable, type Subscriber, Subject, Subscription, takeUntil, type TeardownLogic } from 'rxjs'
 import { awaitableClose, type Close } from '../../../base/calls/awaitableClose.js'
 import { disposing, type Disposing } from '../../../base/dispose.js'
-import { Access } from '../auth/access.js'
+import { KvAccess } from '../auth/access.js'
 import { unprovenAt } from '../auth/clientPort.js'
 import { gateway } from '../gateway/gateway.js'
 import { peersOf } from '../gateway/peers.js'
@@ -93,7 +93,7 @@ const listen = (ends: Ends<Server>, options: TunedEtcd, subscriber: Subscriber<E
   const isUnproven = unprovenAt(options, asksForCertificates)
   const lifetime = new Subscription()
   const addresses = new ClientAddresses(options.peers, options.tls !== null)
-  const access = new Access()
+  const access = new KvAccess()
   if (options.users !== null) lifetime.add(access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
   const context = contextOf(options, { addresses, clientUrls: clientUrlsOf(options, addresses, server), access }, lifetime)
   const stopped$ = new Subject<never>()

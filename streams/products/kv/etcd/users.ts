@@ -2,11 +2,11 @@ import { defer, map, mergeMap, type Observable, of } from 'rxjs'
 import type { AuthRefusal, RequestUser } from '../../../../src/products/kv/auth/commands.js'
 import { refusalForRoot, refusalOfUser } from '../../../../src/products/kv/auth/rights.js'
 import type { Auth } from '../../../../src/products/kv/auth/state.js'
-import type { Access, Right } from '../auth/access.js'
+import type { KvAccess, Right } from '../auth/access.js'
 import type { Gateway } from '../gateway/gateway.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { StoreUsers } from '../auth/storeUsers.js'
-import type { Call } from './grpc.js'
+import type { GrpcCall } from './grpc.js'
 import { failure, type Status } from './status.js'
 
 /** What this needs of an `EtcdContext`. */
@@ -14,12 +14,12 @@ interface WithUsers {
   readonly server: Pick<KvServer, 'store'>
   readonly gateway: Pick<Gateway, 'members'>
   readonly users: StoreUsers
-  readonly access: Access
+  readonly access: KvAccess
   readonly timeoutMs: number
 }
 
 /** What the client shows to say who it is. Clients of gRPC send `token`, those of etcd's JSON `authorization`. */
-export const tokenIn = ({ headers: { token, authorization } }: Call): string | null => {
+export const tokenIn = ({ headers: { token, authorization } }: GrpcCall): string | null => {
   const shown = typeof token === 'string' ? token : authorization
   return typeof shown === 'string' ? shown.replace(/^Bearer /u, '') : null
 }
@@ -28,7 +28,7 @@ export const tokenIn = ({ headers: { token, authorization } }: Call): string | n
  * Emits the user of a call; undefined without one, or if users are not enabled in the store. Fails if the token is not
  * valid, or if an operator's user has not these rights.
  */
-export const userOf = (context: WithUsers, call: Call, rights: ReadonlyArray<Right>): Observable<RequestUser | undefined> =>
+export const userOf = (context: WithUsers, call: GrpcCall, rights: ReadonlyArray<Right>): Observable<RequestUser | undefined> =>
   defer(() => {
     const token = tokenIn(call)
     if (context.users.isReady(token)) return of(checkedUser(context, token, rights))
@@ -76,11 +76,11 @@ const needs = {
  * Lets a call pass. First this server applies all that was acknowledged before, so that it knows the present users. If
  * there are no users, everyone may.
  */
-export const allowed = (context: WithUsers, call: Call, needed: keyof typeof needs): Observable<void> =>
+export const allowed = (context: WithUsers, call: GrpcCall, needed: keyof typeof needs): Observable<void> =>
   allowedBy(context, call, needs[needed].refusalOf, needs[needed].rights)
 
 /** Lets any user pass, by what this server knows. It waits for no leader, also right after a start. */
-export const allowedNow = (context: WithUsers, call: Call): Observable<void> => {
+export const allowedNow = (context: WithUsers, call: GrpcCall): Observable<void> => {
   const token = tokenIn(call)
   return context.users.canCheck$(token).pipe(
     map((canCheck) => {
@@ -95,14 +95,14 @@ export const allowedNow = (context: WithUsers, call: Call): Observable<void> => 
  * Like `allowed`, by what this server knows: for what it answers alone, also without a majority. A server that has
  * found no leader since its start refuses all, since users may have been enabled while it was down.
  */
-export const allowedHere = (context: WithUsers, call: Call, needed: keyof typeof needs): Observable<void> =>
+export const allowedHere = (context: WithUsers, call: GrpcCall, needed: keyof typeof needs): Observable<void> =>
   userOf(context, call, needs[needed].rights).pipe(map(checked(context, needs[needed].refusalOf)))
 
 /** Why a user may not do something; null if it may. */
 export type RefusalOf = (auth: Auth, user: RequestUser | undefined) => AuthRefusal | null
 
 /** Like `allowed`, with a rule of its own. */
-export const allowedBy = (context: WithUsers, call: Call, refusalOf: RefusalOf, rights: ReadonlyArray<Right>): Observable<void> =>
+export const allowedBy = (context: WithUsers, call: GrpcCall, refusalOf: RefusalOf, rights: ReadonlyArray<Right>): Observable<void> =>
   context.gateway.members(context.timeoutMs).pipe(
     mergeMap((outcome) => {
       if (outcome._tag !== 'Listed') throw failure(outcome._tag === 'Overloaded' ? 'TooManyRequests' : 'NoLeader')

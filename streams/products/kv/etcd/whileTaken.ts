@@ -1,5 +1,5 @@
 import { defer, filter, map, type Observable, observeOn, repeat, type SchedulerLike, take, takeWhile, throwError, timeout } from 'rxjs'
-import type { Call } from './grpc.js'
+import type { GrpcCall } from './grpc.js'
 import { failure } from './status.js'
 
 /** As long as a client may take nothing. What is sent stays in memory, and other clients may wait for it. */
@@ -11,7 +11,7 @@ export const pieceBytes = 1 << 20
 /** Emits one piece a turn, while the client takes them. A piece is made when there is memory for it. */
 export const whileTaken = <Piece>(
   pieces: Iterator<Piece, void>,
-  { paused$, reserve }: Pick<Call, 'paused$' | 'reserve'>,
+  { paused$, reserve }: Pick<GrpcCall, 'paused$' | 'reserve'>,
   scheduler: SchedulerLike,
 ): Observable<Piece> =>
   defer(() => reserve(pieceBytes)).pipe(

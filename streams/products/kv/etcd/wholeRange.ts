@@ -3,17 +3,17 @@ import type { Range } from '../../../../src/products/kv/command.js'
 import { isSingle } from '../../../../src/products/service/key.js'
 import type { KeyValue } from '../../../../src/products/kv/keyValue.js'
 import { selectAmong } from '../../../../src/products/kv/selection.js'
-import { type Answer, allPages } from '../client/asking.js'
+import { type KvAnswerOf, allPages } from '../client/asking.js'
 import { execute, type EtcdContext } from './context.js'
-import type { Call } from './grpc.js'
+import type { GrpcCall } from './grpc.js'
 
 /**
  * The whole answer to a read of a range. A server gives only so many keys at once, and says that there are more.
  * Clients of etcd would take them for all. So this reads the other pages too, at the revision of the first.
  */
-export const wholeRange = (context: EtcdContext, call: Call, command: Range, isSerializable: boolean): Observable<Answer<'Ranged'>> => {
-  const read = (query: Range, consistency: 'stale' | 'linearizable'): Observable<Answer<'Ranged'>> =>
-    execute(context, call, query, consistency) as Observable<Answer<'Ranged'>>
+export const wholeRange = (context: EtcdContext, call: GrpcCall, command: Range, isSerializable: boolean): Observable<KvAnswerOf<'Ranged'>> => {
+  const read = (query: Range, consistency: 'stale' | 'linearizable'): Observable<KvAnswerOf<'Ranged'>> =>
+    execute(context, call, query, consistency) as Observable<KvAnswerOf<'Ranged'>>
   const first$ = read(command, isSerializable ? 'stale' : 'linearizable')
   // Most reads are of one key, and that needs no other page.
   if (isSingle(command.range)) return first$

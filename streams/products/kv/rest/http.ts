@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream'
 import { AsyncSubject, BehaviorSubject, combineLatest, Observable, startWith, type Subscriber, type TeardownLogic } from 'rxjs'
 import { awaitableClose, type Close } from '../../../base/calls/awaitableClose.js'
 import { disposing, type Disposing } from '../../../base/dispose.js'
-import { Access } from '../auth/access.js'
+import { KvAccess } from '../auth/access.js'
 import { unprovenAt } from '../auth/clientPort.js'
 import { storeUsers } from '../auth/storeUsers.js'
 import { gateway } from '../gateway/gateway.js'
@@ -154,7 +154,7 @@ const contextOf = ({ connector, asksForCertificates, isCertified }: Ends<Server>
     machine: null,
     addresses,
     connector,
-    access: new Access(),
+    access: new KvAccess(),
     users: storeUsers(options),
     isCertified,
     isUnproven: unprovenAt(options, asksForCertificates),

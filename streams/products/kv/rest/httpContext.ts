@@ -3,7 +3,7 @@ import type { IsUnproven } from '../auth/clientPort.js'
 import type { Observable } from 'rxjs'
 import type { Histogram } from '../../../server/metrics/durations.js'
 import type { ShardedServer } from '../shards/shardedServer.js'
-import type { Access } from '../auth/access.js'
+import type { KvAccess } from '../auth/access.js'
 import type { StoreUsers } from '../auth/storeUsers.js'
 import type { Buffered } from '../../../base/http/body.js'
 import type { ClientAddresses } from '../../../base/http/clientAddresses.js'
@@ -28,7 +28,7 @@ export interface HttpContext extends Listener {
   /** Sends requests there. */
   readonly connector: Connector
   /** Knows the users, and what each may do. */
-  readonly access: Access
+  readonly access: KvAccess
   /** The users in the store. While they are enabled, they count instead of those in `access`. */
   readonly users: StoreUsers
   /** True if this client may speak: it has shown a certificate, if it needs one. */

@@ -30,7 +30,7 @@ import { readAtHolder } from './ranges.js'
 export type Position = ReadonlyMap<number, Revision>
 
 /** A message of one group. `position` includes it, and changes with the next message. */
-export interface Watched {
+export interface WatchedMessage {
   readonly message: WatchMessage
   readonly position: Position
 }
@@ -44,7 +44,7 @@ export interface Watched {
  *   group 2   ----x---y----
  *   result    -a-b--x-y-c--
  */
-export const watchPrefix = (groups: Groups, prefix: Key, from: Revision | Position | null): Observable<Watched> =>
+export const watchPrefix = (groups: Groups, prefix: Key, from: Revision | Position | null): Observable<WatchedMessage> =>
   defer(() => {
     if (from === null) return presentOf(groups, prefix).pipe(mergeMap((position) => watchPrefix(groups, prefix, position)))
     if (typeof from !== 'number') return follow(groups, new Map(from), [...from.keys()][0]!, prefix, null)
@@ -56,10 +56,10 @@ export const watchPrefix = (groups: Groups, prefix: Key, from: Revision | Positi
  * The history of a group begins when it gets its keys. An older revision is in a group that had them before, so these
  * are asked in turn: `holders` has the latest first. If none has it, the latest says from where to go on.
  */
-const fromRevision = (groups: Groups, prefix: Key, first: Revision, [group, ...former]: ReadonlyArray<number>): Observable<Watched> => {
+const fromRevision = (groups: Groups, prefix: Key, first: Revision, [group, ...former]: ReadonlyArray<number>): Observable<WatchedMessage> => {
   let hasBegun = false
   const isMissing = (error: unknown): boolean => !hasBegun && error instanceof WatchError && error.reason._tag === 'Compacted'
-  const begin = tap<Watched>(({ message }) => (hasBegun ||= message.revision >= first))
+  const begin = tap<WatchedMessage>(({ message }) => (hasBegun ||= message.revision >= first))
   return follow(groups, new Map([[group!, revision(Math.max(0, first - 1))]]), group!, prefix, first).pipe(
     begin,
     catchError((error: unknown) => {
@@ -107,7 +107,7 @@ const follow = (
   group: number,
   prefix: Key,
   named: Revision | null,
-): Observable<Watched> => {
+): Observable<WatchedMessage> => {
   const followed = new Set<number>()
   const left$ = new Subject<void>()
   /** The parts that were given away before the watch began. */
@@ -117,7 +117,7 @@ const follow = (
   const isDue = ({ group: to, switchedAt }: WatchedPart, { revision: at, isBehind }: WatchMessage): boolean =>
     position.has(to) || (switchedAt === undefined ? isBehind !== true : at >= switchedAt)
 
-  const enter = (part: WatchedPart): Observable<Watched> => {
+  const enter = (part: WatchedPart): Observable<WatchedMessage> => {
     const isWhole = prefix.startsWith(part.prefix)
     // The caller may have its revision from the new group. Only one from before the switch is surely the old group's.
     const isOfPart = named !== null && (part.switchedAt === undefined ? former!.has(part.group) : named > part.switchedAt + 1)

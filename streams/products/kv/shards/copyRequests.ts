@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { defaultIfEmpty, defer, EMPTY, last, map, mergeMap, type Observable, of, type SchedulerLike, timeout } from 'rxjs'
-import { Reader, Writer } from '../../../../src/products/kv/bytes.js'
+import { KvReader, Writer } from '../../../../src/products/kv/bytes.js'
 import { bytes, type Codec, flag, natural, nullable, struct, tagged } from '../../../../src/products/kv/codec.js'
 import { anonymous } from '../../../../src/products/kv/command.js'
 import { divisionVersion, type TakeCopy } from '../../../../src/products/kv/division/commands.js'
@@ -43,7 +43,7 @@ const encode = <A>(codec: Codec<A>, value: A): Uint8Array => {
 }
 
 const decode = <A>(codec: Codec<A>, encoded: Uint8Array): A | null => {
-  const reader = new Reader(encoded)
+  const reader = new KvReader(encoded)
   return either.getOrElseW(() => null)(reader.done(codec.read(reader)))
 }
 

@@ -5,7 +5,7 @@ import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { ReadOptions } from '../../../sinks/reads.js'
 import { indeterminate, type Outcome } from '../client/outcome.js'
 import type { GatewayOutcome } from '../gateway/outcome.js'
-import { type Range, whole } from '../../../testing/simulate/random.js'
+import { type NumberRange, whole } from '../../../testing/simulate/random.js'
 import type { ServiceNetwork } from './network.js'
 import { waits } from './transport.js'
 
@@ -21,7 +21,7 @@ export interface AnywhereOptions {
 
 /** How long the client waits for one server. */
 const attemptMs = 1_500
-const pauseMs: Range = { min: 5, max: 100 }
+const pauseMs: NumberRange = { min: 5, max: 100 }
 
 /**
  * Asks any server, as a program without our client does: one request a connection, and again elsewhere until there is

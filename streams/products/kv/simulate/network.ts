@@ -1,5 +1,5 @@
 import { Observable, type SchedulerLike, Subscription } from 'rxjs'
-import { type Range, whole } from '../../../testing/simulate/random.js'
+import { type NumberRange, whole } from '../../../testing/simulate/random.js'
 import type { Endpoint } from './endpoint.js'
 
 /** Why a connection ended. With `NeverSent` the server heard nothing. */
@@ -11,11 +11,11 @@ export interface ConnectionEnd {
 export interface ServiceNetworkOptions {
   readonly scheduler: SchedulerLike
   readonly random: () => number
-  readonly delayMs: Range
+  readonly delayMs: NumberRange
 }
 
 /** How late a request may arrive while messages are lost. Its client may have asked another server by then. */
-const lateMs: Range = { min: 100, max: 4_000 }
+const lateMs: NumberRange = { min: 100, max: 4_000 }
 
 /** The network between clients and servers: connections take time, break, fall silent, and end with their server. */
 export class ServiceNetwork {

@@ -14,7 +14,7 @@ import { erased } from '../../../testing/linearizability/model.js'
 import type { SimulationContext } from '../../../testing/simulate/context.js'
 import type { Host, Process } from '../../../testing/simulate/process.js'
 import type { Software } from '../../../testing/simulate/software.js'
-import type { Judged, WorkloadModel } from '../../../testing/simulate/workload.js'
+import type { JudgedWorkload, WorkloadModel } from '../../../testing/simulate/workload.js'
 import { LeaseJudge } from './leaseJudge.js'
 import { ServiceNetwork } from './network.js'
 import { expectNoAlarm } from './noAlarm.js'
@@ -90,7 +90,7 @@ const portable = (snapshot: Uint8Array): Uint8Array => {
   return store?._tag === 'Right' ? encodeSnapshot(store.right) : snapshot
 }
 
-const judgedBy = (truth: Truth): Judged => ({
+const judgedBy = (truth: Truth): JudgedWorkload => ({
   codec: bytes as Codec<unknown>,
   model: () => truth as WorkloadModel<unknown, unknown>,
   same: (a, b) => sameBytes(encodeResult(a as KvResult), encodeResult(b as KvResult)),

@@ -9,7 +9,7 @@ import type { Held } from '../client/waitQueue.js'
 import { ClientError } from '../client/outcome.js'
 import { seeded } from '../../../testing/random.js'
 import type { SimulationContext } from '../../../testing/simulate/context.js'
-import { oneOf, type Range, whole } from '../../../testing/simulate/random.js'
+import { oneOf, type NumberRange, whole } from '../../../testing/simulate/random.js'
 import type { LeaseJudge } from './leaseJudge.js'
 import type { ServiceGroup } from './serviceClient.js'
 import { transportOver } from './transport.js'
@@ -22,8 +22,8 @@ const guarded = key('guarded')
 
 const ttlsMs = [1_000, 3_000] as const
 /** How long a program waits and works, before it gives the lock up or dies. */
-const lifetimeMs: Range = { min: 200, max: 8_000 }
-const pauseMs: Range = { min: 50, max: 2_000 }
+const lifetimeMs: NumberRange = { min: 200, max: 8_000 }
+const pauseMs: NumberRange = { min: 50, max: 2_000 }
 const writeEveryMs = 400
 const lookEveryMs = 100
 /** The part of the programs that write. The others only hold the lock, so they stay longer with a former leader. */

@@ -7,12 +7,12 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { nextOf, rowLinesIn, type Span, type SpanBounds, spanOf } from '../../../../src/products/store/table/span.js'
 import { joinIntoChunks, withoutBareMarks } from '../../../../src/values/json.js'
 import type { Caller } from '../../../replica/admin/answers.js'
-import type { Range, Shown } from '../../../replica/admin/protocol.js'
+import type { AdminRange, Shown } from '../../../replica/admin/protocol.js'
 
 const defaultLimit = 100
 
 /** Writes a line for each row: its key as JSON, a tab, and its JSON. No row is parsed. Throws `InvalidOption`. */
-export const showRows = async (contents: Contents, range: Range, write: Caller['write']): Promise<Shown['page']> => {
+export const showRows = async (contents: Contents, range: AdminRange, write: Caller['write']): Promise<Shown['page']> => {
   const wanted = range.by === undefined ? null : indexBy(contents, range.by)
   const query = queryOf(range, wanted)
   const index = wanted === null ? null : await built(contents, wanted, () => write(''))
@@ -48,7 +48,7 @@ const built = async (contents: Contents, index: Index, pause: () => Promise<void
   }
 }
 
-const queryOf = (range: Range, index: Index | null): SpanBounds => {
+const queryOf = (range: AdminRange, index: Index | null): SpanBounds => {
   const { by = ['the key'], after, limit = defaultLimit, reverse = false } = range
   const boundOf = (name: 'is' | 'from' | 'to'): string | null => {
     const values = range[name]

@@ -13,7 +13,7 @@ import {
   type Inventory,
   lastIndexOf,
 } from '../../../../src/products/store/archive/ranges.js'
-import { type ArchivedEntry, type Link, type Replayed, timeOfChange } from '../../../../src/products/store/archive/replay.js'
+import { type ArchivedEntry, type ChainLink, type Replayed, timeOfChange } from '../../../../src/products/store/archive/replay.js'
 import type { ReplicaChange } from '../../../../src/products/store/log/replica.js'
 import { type Position, positionIn, positionText } from '../../../server/changes/position.js'
 import { mayBeSameTerm } from '../../../storage/recoveredTerm.js'
@@ -122,7 +122,7 @@ const replayTo = async (reader: ArchiveReader, index: number): Promise<Replayed>
 }
 
 /** The replay has followed one chain. Any other segment that holds its last entry must agree. */
-const refuseFork = async (reader: ArchiveReader, link: Link): Promise<void> => {
+const refuseFork = async (reader: ArchiveReader, link: ChainLink): Promise<void> => {
   for (const segment of findContinuations(reader.inventory, link.index - 1))
     await reader.readSegment(segment, link).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error

@@ -9,7 +9,7 @@ import {
   configWithoutCode,
   continueChain,
   forkError,
-  type Link,
+  type ChainLink,
   type Replayed,
   replayEntry,
 } from '../../../../src/products/store/archive/replay.js'
@@ -85,7 +85,7 @@ export class ArchiveReader {
   }
 
   /** Reads the entries of a segment after a link. */
-  async readSegment(segment: Segment, link: Link): Promise<ReadonlyArray<ArchivedEntry>> {
+  async readSegment(segment: Segment, link: ChainLink): Promise<ReadonlyArray<ArchivedEntry>> {
     const { inventory } = this
     const twins = inventory.segments.slice(countSegmentsUpTo(inventory, segment.index - 1), countSegmentsUpTo(inventory, segment.index))
     if (twins.some(({ checksum }) => checksum !== segment.checksum)) throw forkError(segment, segment.index)
@@ -93,12 +93,12 @@ export class ArchiveReader {
   }
 
   /** Reads the next entries after a link. There are none at a gap, and at the end. */
-  async readAfter(link: Link): Promise<ReadonlyArray<ArchivedEntry>> {
+  async readAfter(link: ChainLink): Promise<ReadonlyArray<ArchivedEntry>> {
     return (await readAny(findContinuations(this.inventory, link.index), (segment) => this.readSegment(segment, link))) ?? []
   }
 
   /** Yields the entries after a link. It ends at a gap, or with the first entry that reaches `lastIndex`. */
-  async *followLog(from: Link, lastIndex: number): AsyncGenerator<ArchivedEntry, void> {
+  async *followLog(from: ChainLink, lastIndex: number): AsyncGenerator<ArchivedEntry, void> {
     for (let link = from; link.index < lastIndex;) {
       this.requestAhead(link.index, lastIndex)
       const entries = await this.readAfter(link)
@@ -117,7 +117,7 @@ export class ArchiveReader {
   }
 
   /** Does long work at an entry in time slices, because a replica may share this process. */
-  async run<T>({ index }: Pick<Link, 'index'>, work: TimeSliced<T>): Promise<T> {
+  async run<T>({ index }: Pick<ChainLink, 'index'>, work: TimeSliced<T>): Promise<T> {
     const now = wallNowOf(this.access.scheduler)
     for (;;) {
       if (Math.abs(now() - this.sliceBegunAt) > timeSliceMs) {
@@ -162,4 +162,4 @@ export class ArchiveReader {
 }
 
 /** Keeps only the link of a replica, so that a reader of the log does not hold its state in memory. */
-export const linkOf = ({ index, checksum }: Link): Link => ({ index, checksum })
+export const linkOf = ({ index, checksum }: ChainLink): ChainLink => ({ index, checksum })

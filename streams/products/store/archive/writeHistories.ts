@@ -27,7 +27,7 @@ import { leads } from '../../../../src/raft/state/server.js'
 import { isOutvoted } from '../../../../src/products/service/hashCheck/hashCheck.js'
 import { type Branch, trunk } from '../../../../src/products/store/archive/branch.js'
 import { parseName } from '../../../../src/products/store/archive/names.js'
-import { type Progress, recallUnarchived, trackProgress, type Unarchived } from '../../../../src/products/store/archive/progress.js'
+import { type ArchiveProgress, recallUnarchived, trackProgress, type Unarchived } from '../../../../src/products/store/archive/progress.js'
 import { describeForkedHistory } from '../../../../src/products/store/archive/warnings.js'
 import type { WriterEvent } from '../../../../src/products/store/archive/writer.js'
 import { initialWriterState, relistMs, type WriterSettings, type WriterState } from '../../../../src/products/store/archive/writerState.js'
@@ -149,7 +149,7 @@ const isBeyondCluster = (store: ArchivedStore, index: number): Observable<boolea
 
 const eventsOf = (store: ArchivedStore, { unarchivedIn }: HistoryOptions): Observable<WriterEvent> => {
   const { raft, replica$, scheduler } = store
-  const track = (before: Progress | null, replica: ReplicaState): Progress => {
+  const track = (before: ArchiveProgress | null, replica: ReplicaState): ArchiveProgress => {
     const { log } = present(raft.state$)!
     const progress = trackProgress(before?.checkpoint ?? null, replica, log, scheduler.now())
     const unarchived = before === null ? unarchivedIn?.(replica) : undefined
@@ -158,7 +158,7 @@ const eventsOf = (store: ArchivedStore, { unarchivedIn }: HistoryOptions): Obser
   return merge(
     replica$.pipe(
       filter(({ version }) => version > 0 && present(raft.state$) !== null),
-      scan<ReplicaState, Progress, null>(track, null),
+      scan<ReplicaState, ArchiveProgress, null>(track, null),
       map((progress): WriterEvent => ({ _tag: 'Applied', ...progress })),
     ),
     raft.role$.pipe(map((role): WriterEvent => ({ _tag: 'RoleChanged', role: role === 'Leader' ? role : 'Follower' }))),

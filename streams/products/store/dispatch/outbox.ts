@@ -14,7 +14,7 @@ import {
 } from 'rxjs'
 import { type SessionId, sessionId } from '../../../../src/products/service/ids.js'
 import {
-  type Batch,
+  type OutboxBatch,
   type BatchId,
   countPending,
   emptyOutbox,
@@ -62,7 +62,7 @@ export interface OutboxOptions<R> {
 }
 
 /** An `Execute` that also learns about the batch. */
-export type Send = (entry: StoreEntry, onAttempt?: (mayBeApplied: boolean) => void, batch?: Batch<PendingCommand>) => Observable<Response>
+export type Send = (entry: StoreEntry, onAttempt?: (mayBeApplied: boolean) => void, batch?: OutboxBatch<PendingCommand>) => Observable<Response>
 
 /** A command that has not ended. */
 export interface PendingCommand extends QueuedCommand {
@@ -188,7 +188,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   /** The commands of which the replica has no effect yet, in order, without the first `skipped` of them. */
   unapplied(replica: R, skipped = 0): ReadonlyArray<PendingCommand> {
     const { hasAppliedBatch, journal, maxPredicted = Infinity } = this.options
-    const has = ({ id, isRestored }: Batch<PendingCommand>): boolean =>
+    const has = ({ id, isRestored }: OutboxBatch<PendingCommand>): boolean =>
       isRestored ? journal!.mayBeReduced(id) : hasAppliedBatch(replica, sessionId(id.session), id.first)
     return listUnapplied(this.#state, has, skipped, maxPredicted - skipped)
   }
@@ -252,11 +252,11 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     return request._tag === 'Register' ? execute({ _tag: 'Register' }) : this.send(request.batch)
   }
 
-  protected send(batch: Batch<PendingCommand>): Observable<Response> {
+  protected send(batch: OutboxBatch<PendingCommand>): Observable<Response> {
     return this.options.execute(this.entryOf(batch), (mayBeApplied) => this.event$.next({ _tag: 'Tried', mayBeApplied }), batch)
   }
 
-  protected entryOf({ id, commands }: Batch<PendingCommand>): LoggedReduce {
+  protected entryOf({ id, commands }: OutboxBatch<PendingCommand>): LoggedReduce {
     return reduceEntry({ session: id.session, serial: id.first, commands: commands.map(({ sent }) => sent) })
   }
 

@@ -1,7 +1,7 @@
 import { type Observable, type Subscription, timer } from 'rxjs'
 import type { KeyRequest } from '../../../../src/idempotency/admit.js'
 import { budgetOf, footprintOfValue } from '../../../../src/products/store/changes/footprint.js'
-import type { Batch, OutboxContext, OutboxEffect, Response } from '../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, OutboxContext, OutboxEffect, Response } from '../../../../src/products/store/dispatch/outbox.js'
 import { stepWindow } from '../../../../src/products/store/dispatch/window.js'
 import type { LoggedReduce } from '../../../../src/products/store/log/entry.js'
 import type { Heap } from '../../../../src/products/store/log/heap.js'
@@ -74,7 +74,7 @@ export class ServerOutbox extends Outbox<ReplicaState> {
    * then, because a replica that has just started knows no time yet. It is part of the batch's hash, so all attempts
    * must send this one entry.
    */
-  protected override entryOf(batch: Batch<PendingCommand>): LoggedReduce {
+  protected override entryOf(batch: OutboxBatch<PendingCommand>): LoggedReduce {
     const entry = super.entryOf(batch)
     if (batch.id.oldest !== undefined) entry.oldest = batch.id.oldest
     const { replica$, scheduler } = this.options
@@ -102,7 +102,7 @@ export class ServerOutbox extends Outbox<ReplicaState> {
     if (this.#roundTripMs > 0 && phase._tag === 'Sending' && waiting.size > 0) this.#window.pace(this.#roundTripMs)
   }
 
-  protected override send(batch: Batch<PendingCommand>): Observable<Response> {
+  protected override send(batch: OutboxBatch<PendingCommand>): Observable<Response> {
     this.#roundTripMs = this.longRoundTripMs()
     const response$ = this.#window.responseTo(batch.id)
     if (response$ !== undefined) return response$

@@ -21,7 +21,7 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
 import { ReadError } from '../../../sinks/reading.js'
 import type { Dispatched } from '../dispatch/dispatch.js'
-import type { Batch, Response } from '../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, Response } from '../../../../src/products/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../../src/products/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
 import { type LinearizableReads, linearizableReads } from '../../../server/calls/linearizableReads.js'
@@ -125,7 +125,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     origin.unreceived.stop()
     await closing
   }
-  const persistBatch = (batch: Batch<PendingCommand>): Observable<Response['result'] | null> => journal?.store(batch) ?? of(null)
+  const persistBatch = (batch: OutboxBatch<PendingCommand>): Observable<Response['result'] | null> => journal?.store(batch) ?? of(null)
   const countPending = (): number => outbox.size
   const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
   const { connection$, execute } = connection

@@ -20,7 +20,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import type { Batch, Response } from '../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, Response } from '../../../../src/products/store/dispatch/outbox.js'
 import {
   type ArmTimer,
   type ClientEffect,
@@ -30,7 +30,7 @@ import {
   stepClient,
   type WholeSnapshot,
 } from '../../../../src/products/store/page/client.js'
-import type { Answer, Hello, Read, Welcome } from '../../../../src/products/store/page/messages.js'
+import type { AnswerMessage, Hello, Read, Welcome } from '../../../../src/products/store/page/messages.js'
 import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token } from '../../../../src/products/store/page/login.js'
 import { wakeUps } from '../../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../../base/time/clock.js'
@@ -69,7 +69,7 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
    * Writes the serials of a batch to offline storage, if there is any. Emits null when the batch may be sent, or the
    * answer to a batch that must not be.
    */
-  readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<Response['result'] | null>
+  readonly persistBatch: (batch: OutboxBatch<PendingCommand>) => Observable<Response['result'] | null>
   readonly builtFor?: number | undefined
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
@@ -90,7 +90,7 @@ export class ServerConnection {
   /** That server's sentence for a longer command. */
   tooLong: string | undefined
   readonly #outgoing$ = new Subject<string>()
-  readonly #answer$ = new Subject<Answer>()
+  readonly #answer$ = new Subject<AnswerMessage>()
   readonly #read$ = new Subject<Read>()
   readonly #backoff: Backoff
   readonly #timer$ = new Subject<ArmTimer>()

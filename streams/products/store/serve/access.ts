@@ -54,15 +54,15 @@ export const errorReporter = (onTrouble: (warning: string) => void, clock: Pick<
 }
 
 /** The verdict on a token. `user` is null for a page that is let in without one. */
-export type Verdict = { readonly _tag: 'Granted'; readonly user: User | null } | { readonly _tag: 'Refused' }
+export type TokenVerdict = { readonly _tag: 'Granted'; readonly user: User | null } | { readonly _tag: 'Refused' }
 
-const refused: Verdict = { _tag: 'Refused' }
+const refused: TokenVerdict = { _tag: 'Refused' }
 
 /** How long `authenticate` may take. Then the token is refused: a hung call must not keep a revoked one alive. */
 const authenticateMs = 10_000
 
 /** Who may connect, for how long, and what they may dispatch. Whatever fails here refuses. */
-export class Access {
+export class PageAccess {
   constructor(
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
@@ -75,7 +75,7 @@ export class Access {
    *   authenticate   -g---g---g
    *   verdicts       -g---g---g-(r|)     the token expires
    */
-  verdicts(token: string | null): Observable<Verdict> {
+  verdicts(token: string | null): Observable<TokenVerdict> {
     const { reauthenticateMs, checksAllAgain, scheduler } = this.options
     return this.verdict(token).pipe(
       repeatAfter(reauthenticateMs, scheduler),
@@ -116,7 +116,7 @@ export class Access {
     }
   }
 
-  private verdict(token: string | null): Observable<Verdict> {
+  private verdict(token: string | null): Observable<TokenVerdict> {
     const { authenticate, scheduler } = this.options
     const failed = (error: unknown): Observable<false> => {
       this.report('`authenticate` has failed, and the page is refused', withoutToken(error, token))
@@ -129,7 +129,7 @@ export class Access {
     )
   }
 
-  private verdictOn(result: unknown): Verdict {
+  private verdictOn(result: unknown): TokenVerdict {
     if (result === true) return { _tag: 'Granted', user: null }
     if (!result) return refused
     try {
@@ -148,7 +148,7 @@ export class Access {
     }
   }
 
-  private expiry(verdict: Verdict): Observable<Verdict> {
+  private expiry(verdict: TokenVerdict): Observable<TokenVerdict> {
     const expiresAt = verdict._tag === 'Granted' ? expiryOf(verdict.user) : undefined
     if (expiresAt === undefined) return EMPTY
     return timer(Math.max(0, expiresAt - this.now()), this.options.scheduler).pipe(map(() => refused))

@@ -1,6 +1,6 @@
 import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
 import { findAnswer, findLastBatch, isFence } from '../../../../src/products/store/log/batches.js'
-import type { Answer, BatchName, Propose } from '../../../../src/products/store/page/messages.js'
+import type { AnswerMessage, BatchName, Propose } from '../../../../src/products/store/page/messages.js'
 import { failed, type Failed } from '../../../../src/products/store/page/server.js'
 import { isPaused } from '../../../../src/products/store/versions/rollout.js'
 import type { Execute, ExecutionResult } from '../dispatch/executor.js'
@@ -27,7 +27,7 @@ export const answerProposal = (
   user: User | null,
   page: { session: number | null; readonly feed: Pick<Feed, 'confirm'> | null },
   context: PagesContext,
-): Observable<Answer | Failed> => {
+): Observable<AnswerMessage | Failed> => {
   const { store, options } = context
   const { replica$ } = store
   // A migration may take longer, and another server would wait for it too.
@@ -36,7 +36,7 @@ export const answerProposal = (
     take(1),
     map(() => failed('noMajority')),
   )
-  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: ExecutionResult) => Answer): Observable<Answer | Failed> =>
+  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: ExecutionResult) => AnswerMessage): Observable<AnswerMessage | Failed> =>
     race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
 
   if (entry._tag === 'Register')
@@ -86,9 +86,9 @@ const isSurelyUnapplied = (replica: ReplicaState, { session, serial }: BatchName
 
 const rememberedAnswer = (replica: ReplicaState, batch: BatchName): BatchAnswer | undefined => findAnswer(replica, batch)?.result
 
-const answer = (result: Answer['result'], mayBeApplied: boolean): Answer => ({ _tag: 'Answer', result, isUnsure: mayBeApplied })
+const answer = (result: AnswerMessage['result'], mayBeApplied: boolean): AnswerMessage => ({ _tag: 'Answer', result, isUnsure: mayBeApplied })
 
-const unknownSession = (session: number, mayBeApplied: boolean): Answer => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
+const unknownSession = (session: number, mayBeApplied: boolean): AnswerMessage => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
 
 /** The message of an error may quote any part of the state. So only the server's log gets it. */
 const redactProblems = (

@@ -2,7 +2,7 @@ import type { Observable } from 'rxjs'
 import type { Failed } from '../../../../src/products/store/page/server.js'
 import type { ReportBug } from '../../../base/http/bugs.js'
 import type { StoreInternals } from '../internals.js'
-import type { Access, ReportError } from './access.js'
+import type { PageAccess, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
 import type { Line } from './line.js'
 import type { TunedServeStore } from './options.js'
@@ -13,7 +13,7 @@ export interface PagesContext {
   readonly options: TunedServeStore
   readonly feeds: Feeds
   readonly line: Line
-  readonly access: Access
+  readonly access: PageAccess
   readonly report: ReportError
   readonly reportBug: ReportBug
   /** Emits once, when the store has the key that it keeps. */

@@ -12,7 +12,7 @@ import { failed, type Failed } from '../../../../src/products/store/page/server.
 import { internalsOfStore, type StoreInternals } from '../internals.js'
 import type { ReplicaState } from '../../../../src/products/store/log/replica.js'
 import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
-import { Access, errorReporter } from './access.js'
+import { PageAccess, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
@@ -74,7 +74,7 @@ const listen = (
   const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
   const reportRejection = rejectionReporter(report, options.scheduler)
-  const access = new Access(options, report, checkedNowOf(store.clock, options.scheduler))
+  const access = new PageAccess(options, report, checkedNowOf(store.clock, options.scheduler))
   const reportBug = bugReporter(options.onTrouble)
   const context = { store, options, feeds, line, key$, hasLeader$, turn$, failed$, access, report, reportBug }
   let pages = 0

@@ -8,7 +8,7 @@ import { differenceText } from './checks/difference.js'
 import { tunedOptions } from './checkOptions.js'
 import type { SimulateStoreOptions } from './options.js'
 import { type SimulatedStore, SimulationError, type StoreRule } from './result.js'
-import { type Outcome, runOnce } from './run.js'
+import { type SimulationOutcome, runOnce } from './run.js'
 import { shrink } from './shrink.js'
 import { isWarning } from '../../../testing/runtime/story.js'
 import type { StoreFailure } from './story.js'
@@ -22,7 +22,7 @@ export const judge = async (seed: number, app: () => AnyApp, asked: SimulateStor
   fn('app', app)
   // A failure prints the options as JSON.
   const options = asked?.startsAt === undefined ? asked : { ...asked, startsAt: parseTime('startsAt', asked.startsAt) }
-  const run = (given: SimulateStoreOptions, lineBudget?: number): Promise<Outcome> =>
+  const run = (given: SimulateStoreOptions, lineBudget?: number): Promise<SimulationOutcome> =>
     runOnce(seed, app, tunedOptions(given), undefined, lineBudget)
   const first = await run(options)
   const { failure } = first
@@ -37,7 +37,7 @@ export const judge = async (seed: number, app: () => AnyApp, asked: SimulateStor
   throw errorOf(seed, shrunk.options, shrunk.outcome.result.story, shrunk.outcome.failure!)
 }
 
-const linesOf = ({ result, failure }: Outcome): ReadonlyArray<string> => [
+const linesOf = ({ result, failure }: SimulationOutcome): ReadonlyArray<string> => [
   ...result.story.filter((line) => !isWarning(line)),
   failure === null ? 'passes' : `fails: ${failure.message}`,
 ]
@@ -46,8 +46,8 @@ const linesOf = ({ result, failure }: Outcome): ReadonlyArray<string> => [
 const id = /"[\w-]{8,}"|[\w-]{16,}|[\w-]*…$/g
 
 /** True if the same things have happened at the same times, with other ids. */
-const differsInIds = (first: Outcome, second: Outcome): boolean => {
-  const withoutIds = (outcome: Outcome): string =>
+const differsInIds = (first: SimulationOutcome, second: SimulationOutcome): boolean => {
+  const withoutIds = (outcome: SimulationOutcome): string =>
     linesOf(outcome)
       .map((line) => line.replace(id, ''))
       .join('\n')
@@ -64,7 +64,7 @@ const warnOfIds = (): void => {
   hasWarnedOfIds = true
 }
 
-const difference = (first: Outcome, second: Outcome): Omit<StoreFailure, 'atMs'> => {
+const difference = (first: SimulationOutcome, second: SimulationOutcome): Omit<StoreFailure, 'atMs'> => {
   const a = linesOf(first)
   const b = linesOf(second)
   const at = a.findIndex((line, i) => line !== b[i])

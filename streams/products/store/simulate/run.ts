@@ -20,7 +20,7 @@ import { User } from './users/user.js'
 import type { Web } from './users/web.js'
 import type { StoreFailure, StoreRun } from './story.js'
 
-export interface Outcome {
+export interface SimulationOutcome {
   readonly result: SimulatedStore<State>
   readonly failure: StoreFailure | null
   readonly hash: string
@@ -39,7 +39,7 @@ export const runOnce = async (
   options: TunedOptions,
   inspect?: StoreRun['inspect'],
   lineBudget?: number,
-): Promise<Outcome> => {
+): Promise<SimulationOutcome> => {
   const makeWeb = await loadWeb()
   const time = new Time()
   const story = new Story(time, lineBudget)

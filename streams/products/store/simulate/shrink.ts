@@ -1,21 +1,21 @@
 import { smallerLists } from '../../../testing/simulate/shrink.js'
 import type { PlannedStoreFault, SimulateStoreOptions, TunedOptions } from './options.js'
-import type { Outcome } from './run.js'
+import type { SimulationOutcome } from './run.js'
 
 interface Failing {
   readonly options: SimulateStoreOptions
-  readonly outcome: Outcome
+  readonly outcome: SimulationOutcome
 }
 
 /** The fewest faults and visits that break the same rule. The result was run, and fails. */
 export const shrink = async (
-  run: (options: SimulateStoreOptions, lineBudget: number) => Promise<Outcome>,
+  run: (options: SimulateStoreOptions, lineBudget: number) => Promise<SimulationOutcome>,
   failing: Failing,
   { maxShrinkRuns }: TunedOptions,
 ): Promise<Failing> => {
   let best = failing
   let runs = 0
-  const sizeOf = ({ plan, result }: Outcome): number => 20 * plan.length + result.story.length
+  const sizeOf = ({ plan, result }: SimulationOutcome): number => 20 * plan.length + result.story.length
   /** True if the run with this change fails too, and is no longer. It is then the best one. */
   const fails = async (change: SimulateStoreOptions): Promise<boolean> => {
     if (runs++ >= maxShrinkRuns) return false

@@ -2,12 +2,12 @@ import type { StoreCommand } from '../../../../src/products/store/format/command
 import { stateToJson } from '../../../../src/values/json.js'
 import type { DispatchEnding } from '../dispatch/dispatch.js'
 import type { StoreRule } from './result.js'
-import { cut, type Failure, type Story } from '../../../testing/runtime/story.js'
+import { cut, type StoryFailure, type Story } from '../../../testing/runtime/story.js'
 import type { VirtualRun } from '../../../testing/runtime/process.js'
 
 export type StoreRun = VirtualRun<StoreRule>
 export type StoreStory = Story<StoreRule>
-export type StoreFailure = Failure<StoreRule>
+export type StoreFailure = StoryFailure<StoreRule>
 
 export const commandText = ({ type, payload }: StoreCommand, user: string | null = null): string =>
   `${type}${payload === undefined ? '' : ` ${stateToJson(payload)}`}${user === null ? '' : ` of ${user}`}`

@@ -22,7 +22,7 @@ interface Options extends Omit<VersionContext, 'caughtUp$' | 'heartbeatMs'> {
   readonly onEvent?: (event: ReplicaEvent) => void
 }
 
-export interface Versions {
+export interface StoreVersions {
   readonly api: ActivationApi
   /** Emits once, when jobs and first reads need not wait for an activation any more; replays. */
   readonly settled$: Observable<unknown>
@@ -32,7 +32,7 @@ export interface Versions {
 }
 
 /** All that a server does for new versions. */
-export const manageVersions = (options: Options): Versions => {
+export const manageVersions = (options: Options): StoreVersions => {
   const { readIndex, trialCache, holdsVersion, onTrouble, version, heartbeatMs = defaultTuning.heartbeatMs } = options
   const onEvent: Options['onEvent'] = options.onEvent ?? (({ level, message }) => (level === 'info' ? undefined : onTrouble(message)))
   const context = { ...options, heartbeatMs, caughtUp$: awaitReadIndex(options) }

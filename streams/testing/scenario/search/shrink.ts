@@ -1,13 +1,13 @@
 import { smallerLists } from '../../simulate/shrink.js'
 import type { Runs } from '../runs.js'
-import type { Failure } from '../userProgram.js'
+import type { ProgramFailure } from '../userProgram.js'
 import type { UserRun } from '../userRun.js'
 import type { Choice, Plan, Space } from './plan.js'
 
 /** A plan, and the first thing that goes wrong with it. */
 export interface Failing {
   readonly plan: Plan
-  readonly failure: Failure
+  readonly failure: ProgramFailure
 }
 
 const maxRuns = 400

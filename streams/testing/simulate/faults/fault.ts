@@ -1,4 +1,4 @@
-import type { Range } from '../random.js'
+import type { NumberRange } from '../random.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
 import type { SimulatedServer } from '../simulatedServer.js'
 
@@ -50,7 +50,7 @@ export interface Ongoing {
 export interface Fault<Cluster = SimulatedCluster> {
   /** How often it happens, relative to the others. */
   readonly weight: number
-  readonly forMs: Range
+  readonly forMs: NumberRange
   /** Begins the fault. Null if it cannot begin now, which does not count as an attempt. */
   readonly begin: (cluster: Cluster, random: () => number) => Ongoing | null
 }

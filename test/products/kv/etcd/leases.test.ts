@@ -3,7 +3,7 @@ import { asapScheduler, BehaviorSubject, NEVER, of, Subject } from 'rxjs'
 import { commandVersion } from '../../../../src/products/kv/versions.js'
 import { historyId } from '../../../../src/products/kv/ids.js'
 import { emptyStore } from '../../../../src/products/kv/store.js'
-import { Access } from '../../../../streams/products/kv/auth/access.js'
+import { KvAccess } from '../../../../streams/products/kv/auth/access.js'
 import type { EtcdContext } from '../../../../streams/products/kv/etcd/context.js'
 import { protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
 import { leaseRequest } from '../../../../streams/products/kv/etcd/messages/lease.js'
@@ -26,7 +26,7 @@ const leases = (maxLeases: number) => {
     server,
     gateway: { execute },
     users,
-    access: new Access(),
+    access: new KvAccess(),
     scheduler: asapScheduler,
     timeoutMs: 1_000,
     term: () => 1,

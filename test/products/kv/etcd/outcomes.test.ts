@@ -5,9 +5,9 @@ import { key } from '../../../../src/products/service/key.js'
 import { allKeys } from '../../../../src/products/kv/part.js'
 import { logIndex, nodeId } from '../../../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../../../src/raft/state/configuration.js'
-import { Access } from '../../../../streams/products/kv/auth/access.js'
+import { KvAccess } from '../../../../streams/products/kv/auth/access.js'
 import { execute, type EtcdContext, idOf, idsOf } from '../../../../streams/products/kv/etcd/context.js'
-import { type Call, protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
+import { type GrpcCall, protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
 import {
   memberAddRequest,
   memberAddResponse,
@@ -27,7 +27,7 @@ import { record } from '../server/cluster.js'
 /* What etcd's clients get when a server has no plain answer. */
 
 const timeoutMs = 5_000
-const call: Call = { headers: {}, codec: protobuf, paused$: of(false), reserve: () => of(undefined) }
+const call: GrpcCall = { headers: {}, codec: protobuf, paused$: of(false), reserve: () => of(undefined) }
 const n4 = { id: nodeId('n4'), incarnation: null, peerAddress: { host: '10.0.0.4', port: 7501 } }
 const members: Configuration = { ...votersOnly([nodeId('n1')]), learners: [n4] }
 
@@ -44,7 +44,7 @@ const server = ({ outcome, listed = { _tag: 'Listed', configuration: members }, 
   const context = {
     server: { store: () => ({ revision: 7, auth: { isEnabled: false }, shard: allKeys }), raft: { stateMachineVersion$: agreed$ } },
     gateway: { execute: () => of(outcome), members: () => of(listed) },
-    access: new Access(),
+    access: new KvAccess(),
     users: { isReady: () => true, userOf: () => undefined },
     timeoutMs,
     scheduler,

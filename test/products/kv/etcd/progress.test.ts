@@ -4,7 +4,7 @@ import { asapScheduler, BehaviorSubject, NEVER, of, Subject } from 'rxjs'
 import { historyId, revision } from '../../../../src/products/kv/ids.js'
 import { key } from '../../../../src/products/service/key.js'
 import { emptyStore } from '../../../../src/products/kv/store.js'
-import { Access } from '../../../../streams/products/kv/auth/access.js'
+import { KvAccess } from '../../../../streams/products/kv/auth/access.js'
 import { type Codec, protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
 import type { EtcdContext } from '../../../../streams/products/kv/etcd/context.js'
 import { type WatchRequest, watchRequest, watchResponse } from '../../../../streams/products/kv/etcd/messages/watch.js'
@@ -26,7 +26,7 @@ const watching = (begun: ReturnType<EtcdContext['gateway']['watch']>[], decode: 
     term: () => 1,
     ids: () => ({ clusterId: 0n, memberId: 0n }),
     scheduler: asapScheduler,
-    access: new Access(),
+    access: new KvAccess(),
     users: storeUsers({ server, scheduler: asapScheduler, leaderWaitMs: 0 }),
   } as unknown as EtcdContext
   const request$ = new Subject<Uint8Array>()

@@ -4,7 +4,7 @@ import { BehaviorSubject, identity, NEVER, Subject, VirtualTimeScheduler, of } f
 import { revision } from '../../../../src/products/kv/ids.js'
 import { key } from '../../../../src/products/service/key.js'
 import { emptyStore } from '../../../../src/products/kv/store.js'
-import { Access } from '../../../../streams/products/kv/auth/access.js'
+import { KvAccess } from '../../../../streams/products/kv/auth/access.js'
 import type { EtcdContext } from '../../../../streams/products/kv/etcd/context.js'
 import { protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
 import { event } from '../../../../streams/products/kv/etcd/messages/kv.js'
@@ -21,7 +21,7 @@ const watching = (count: number) => {
   const context = {
     scheduler,
     server: { id: 'n1', store: () => store },
-    access: new Access(),
+    access: new KvAccess(),
     users: { isReady: () => true, userOf: () => undefined, whileAllowed: () => identity },
     gateway: { watch: () => either.right(() => changes$) },
     term: () => 1,

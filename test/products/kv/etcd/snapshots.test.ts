@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { BehaviorSubject, of, VirtualTimeScheduler } from 'rxjs'
 import { historyId } from '../../../../src/products/kv/ids.js'
 import { emptyStore } from '../../../../src/products/kv/store.js'
-import { Access } from '../../../../streams/products/kv/auth/access.js'
+import { KvAccess } from '../../../../streams/products/kv/auth/access.js'
 import type { EtcdContext } from '../../../../streams/products/kv/etcd/context.js'
 import { protobuf } from '../../../../streams/products/kv/etcd/grpc.js'
 import { wholeStore } from '../../../../streams/products/kv/etcd/services/wholeStore.js'
@@ -19,7 +19,7 @@ it('a client that takes nothing loses its snapshot, and the next one gets its ow
     server,
     gateway,
     users,
-    access: new Access(),
+    access: new KvAccess(),
     scheduler,
     term: () => 1,
     ids: () => ({ clusterId: 0n, memberId: 0n }),

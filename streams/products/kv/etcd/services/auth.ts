@@ -10,7 +10,7 @@ import { logIn } from '../../auth/logIn.js'
 import { hashOf } from '../../auth/passwords.js'
 import { keyOfName, textOfKey } from '../../text.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, unary } from '../grpc.js'
+import { type GrpcCall, type Method, unary } from '../grpc.js'
 import {
   authenticateResponse,
   authStatusResponse,
@@ -136,7 +136,7 @@ const rolesOf = (context: EtcdContext): Readonly<Record<string, Method>> => ({
   }),
 })
 
-const change = (context: EtcdContext, call: Call, how: AuthChange): Observable<{ readonly header: Header }> =>
+const change = (context: EtcdContext, call: GrpcCall, how: AuthChange): Observable<{ readonly header: Header }> =>
   execute(context, call, { _tag: 'ChangeAuth', change: how }).pipe(map(({ revision }) => ({ header: headerAt(context, revision) })))
 
 /** A method that changes users or roles. */
@@ -144,7 +144,7 @@ const changing = <Request>(context: EtcdContext, request: Message<Request>, howO
   unary(request, headerResponse, (asked, call) => change(context, call, howOf(asked)))
 
 /** What the store has now, for a user against which `refusalOf` gives no reason. */
-const authFor = (context: EtcdContext, call: Call, refusalOf: RefusalOf, rights: ReadonlyArray<Right> = ['operate']): Observable<Auth> =>
+const authFor = (context: EtcdContext, call: GrpcCall, refusalOf: RefusalOf, rights: ReadonlyArray<Right> = ['operate']): Observable<Auth> =>
   allowedBy(context, call, refusalOf, rights).pipe(map(() => context.server.store().auth))
 
 const listing = (context: EtcdContext, response: typeof userListResponse, namesIn: (auth: Auth) => Iterable<Key>): Method =>

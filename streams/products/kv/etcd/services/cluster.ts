@@ -19,7 +19,7 @@ import type { Membership } from '../../../../server/contract/membershipRequest.j
 import { membershipFailure } from '../../../../sinks/membershipProgress.js'
 import type { ClientUrls } from '../clientUrls.js'
 import { type EtcdContext, headerAt, idOf } from '../context.js'
-import { type Call, type Method, unary } from '../grpc.js'
+import { type GrpcCall, type Method, unary } from '../grpc.js'
 import { newcomerIn, urlAt } from '../memberUrls.js'
 import {
   type member,
@@ -77,7 +77,7 @@ export const clusterService = (context: EtcdContext): Readonly<Record<string, Me
   const changed = changesOf(context)
   /** Looks up the member `id` for a user with the role `root`, and answers with what `change` makes of the members. */
   const changing = (
-    call: Call,
+    call: GrpcCall,
     id: bigint,
     change: (member: Member, others: ReadonlyArray<Member>) => Observable<ReadonlyArray<Member>>,
   ): Observable<MessageOf<typeof membersResponse>> =>
@@ -138,7 +138,7 @@ export const clusterService = (context: EtcdContext): Readonly<Record<string, Me
 /** Changes the members for the user of the call. Emits when the change has come to `end`. */
 const changesOf =
   ({ changeMembers, scheduler, timeoutMs }: EtcdContext) =>
-  (call: Call, change: Membership, end: ReportedStage['_tag']): Observable<unknown> =>
+  (call: GrpcCall, change: Membership, end: ReportedStage['_tag']): Observable<unknown> =>
     defer(() => changeMembers(change, tokenIn(call))).pipe(
       map((stage) => {
         if (isFailure(stage)) throw statusOfChange(stage)

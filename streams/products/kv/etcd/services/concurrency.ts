@@ -18,13 +18,13 @@ import type { Txn, TxnOp } from '../../../../../src/products/kv/command.js'
 import type { LeaseId } from '../../../../../src/products/kv/ids.js'
 import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../../../src/products/service/key.js'
 import type { KeyValue } from '../../../../../src/products/kv/keyValue.js'
-import { type Answer, allPages } from '../../client/asking.js'
+import { type KvAnswerOf, allPages } from '../../client/asking.js'
 import { headOf, type WaitQueueOptions, type Waiter, waiterKey, waitInQueue } from '../../client/waitQueue.js'
 import { Refused } from '../../router/groups.js'
 import { WatchError } from '../../watchError.js'
 import { leaseOf, toNatural } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, streaming, unary } from '../grpc.js'
+import { type GrpcCall, type Method, streaming, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import * as messages from '../messages/concurrency.js'
 import { keyValueOf } from '../ranges.js'
@@ -59,7 +59,7 @@ const orDenied = <T>(): MonoTypeOperatorFunction<T> =>
 
 /** Ends the wait of a user that may no longer write its own key. */
 const whileWriting =
-  (context: EtcdContext, call: Call, waiterKey: Key): MonoTypeOperatorFunction<Waiter> =>
+  (context: EtcdContext, call: GrpcCall, waiterKey: Key): MonoTypeOperatorFunction<Waiter> =>
   (waiter$) =>
     userOf(context, call, ['write']).pipe(
       mergeMap((user) => {
@@ -71,12 +71,12 @@ const whileWriting =
 
 /** The queues in which locks and elections wait: those of our own client, which are etcd's too. */
 const waitQueuesOf = (context: EtcdContext, random: () => number) => {
-  const reached = (call: Call): Pick<WaitQueueOptions, 'pages' | 'watch'> => ({
+  const reached = (call: GrpcCall): Pick<WaitQueueOptions, 'pages' | 'watch'> => ({
     pages: (prefix) =>
       allPages(
         (range, revision) =>
           execute(context, call, { _tag: 'Range', range, limit: null, revision, keysOnly: false, count: false }) as Observable<
-            Answer<'Ranged'>
+            KvAnswerOf<'Ranged'>
           >,
         withPrefix(prefix),
       ),
@@ -95,21 +95,21 @@ const waitQueuesOf = (context: EtcdContext, random: () => number) => {
         orDenied(),
       ),
   })
-  const read = (call: Call, key: Key): Observable<Answer<'Got'>> =>
-    execute(context, call, { _tag: 'Get', key, revision: null }) as Observable<Answer<'Got'>>
-  const leased = (call: Call, lease: bigint): Observable<{ readonly lease: bigint; readonly id: LeaseId }> => {
+  const read = (call: GrpcCall, key: Key): Observable<KvAnswerOf<'Got'>> =>
+    execute(context, call, { _tag: 'Get', key, revision: null }) as Observable<KvAnswerOf<'Got'>>
+  const leased = (call: GrpcCall, lease: bigint): Observable<{ readonly lease: bigint; readonly id: LeaseId }> => {
     if (lease !== 0n) return of({ lease, id: leaseOf(lease) })
     const drawn = drawnId(random)
     const own = { lease: drawn, id: leaseOf(drawn) }
     return execute(context, call, { _tag: 'GrantLease', id: own.id, ttlMs: ownLeaseMs }).pipe(map(() => own))
   }
-  const remove = (call: Call, key: Key): void => {
+  const remove = (call: GrpcCall, key: Key): void => {
     // If that fails, the key goes with its lease.
     defer(() => execute(context, call, { _tag: 'Delete', range: single(key), prevKv: false })).subscribe({ error: () => undefined })
   }
   return {
     /** Emits once, at the head of the queue. Before that, unsubscribing leaves the queue. */
-    stand: (call: Call, { name, lease: given, value }: Entry): Observable<Acquired> =>
+    stand: (call: GrpcCall, { name, lease: given, value }: Entry): Observable<Acquired> =>
       leased(call, given).pipe(
         mergeMap(({ lease, id }) => {
           const line = keyOfBytes(name)
@@ -132,7 +132,7 @@ const waitQueuesOf = (context: EtcdContext, random: () => number) => {
           )
         }),
       ),
-    head: (call: Call, name: Uint8Array): Observable<KeyValue | null> => headOf(reached(call), keyOfBytes(name)),
+    head: (call: GrpcCall, name: Uint8Array): Observable<KeyValue | null> => headOf(reached(call), keyOfBytes(name)),
   }
 }
 
@@ -158,7 +158,7 @@ export const lockService = (context: EtcdContext, random: () => number): Readonl
 export const electionService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
   const queues = waitQueuesOf(context, random)
   /** Executes an operation if this leader still leads. */
-  const asLeader = (call: Call, leader: messages.LeaderKey | undefined, operation: (key: Key) => TxnOp): Observable<Answer<'TxnDone'>> => {
+  const asLeader = (call: GrpcCall, leader: messages.LeaderKey | undefined, operation: (key: Key) => TxnOp): Observable<KvAnswerOf<'TxnDone'>> => {
     if (leader === undefined) throw failure('MissingLeaderKey')
     const key = keyOfBytes(leader.key)
     const txn: Txn = {
@@ -167,9 +167,9 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
       success: [operation(key)],
       failure: [],
     }
-    return execute(context, call, txn) as Observable<Answer<'TxnDone'>>
+    return execute(context, call, txn) as Observable<KvAnswerOf<'TxnDone'>>
   }
-  const proclaim = (call: Call, leader: messages.LeaderKey | undefined, value: Uint8Array) =>
+  const proclaim = (call: GrpcCall, leader: messages.LeaderKey | undefined, value: Uint8Array) =>
     asLeader(call, leader, (key) => ({ _tag: 'Put', key, value, prevKv: false, lease: leaseOf(leader!.lease) })).pipe(
       map(({ succeeded, revision }) => {
         if (!succeeded) throw failure('NotElected')

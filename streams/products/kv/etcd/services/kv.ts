@@ -4,7 +4,7 @@ import { revision } from '../../../../../src/products/kv/ids.js'
 import { type KvAnswer, sizeOfResult } from '../../../../../src/products/kv/result.js'
 import { commandOfDelete, commandOfPut, commandOfTxn } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, streaming, unary, whenReserved } from '../grpc.js'
+import { type GrpcCall, type Method, streaming, unary, whenReserved } from '../grpc.js'
 import {
   compactionRequest,
   deleteRangeRequest,
@@ -30,7 +30,7 @@ type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: T
 /** The service KV: reads, writes, transactions and compaction. */
 export const kvService = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const header = ({ revision }: KvAnswer): Header => headerAt(context, revision)
-  const executed = <Tag extends KvAnswer['_tag']>(call: Call, command: KvCommand): Observable<Answer<Tag>> =>
+  const executed = <Tag extends KvAnswer['_tag']>(call: GrpcCall, command: KvCommand): Observable<Answer<Tag>> =>
     execute(context, call, command).pipe(whenReserved<KvAnswer>(call, sizeOfResult)) as Observable<Answer<Tag>>
   return {
     Range: unary(rangeRequest, rangeResponse, (request, call) =>

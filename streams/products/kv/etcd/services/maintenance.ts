@@ -2,7 +2,7 @@ import { catchError, first, map, mergeMap, type Observable, of, take, throwError
 import type { KvStore } from '../../../../../src/products/kv/store.js'
 import { members } from '../../../../../src/raft/state/configuration.js'
 import { type EtcdContext, execute, headerAt, idOf } from '../context.js'
-import { type Call, type Method, unary } from '../grpc.js'
+import { type GrpcCall, type Method, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import { alarmRequest, alarmResponse, empty, moveLeaderRequest, statusResponse } from '../messages/maintenance.js'
 import { failure, other } from '../status.js'
@@ -50,7 +50,7 @@ const sizesOf = ({ server }: EtcdContext, dbSize: number) => {
  * During an alarm the leader compacts everything, every few seconds. This does not wait for that, because the alarm may
  * end with the snapshot, and deleted values would then stay.
  */
-const compactedIfAlarmed = (context: EtcdContext, call: Call): Observable<unknown> => {
+const compactedIfAlarmed = (context: EtcdContext, call: GrpcCall): Observable<unknown> => {
   const { alarms, revision, compactRevision } = context.server.store()
   if (alarms.length === 0 || revision === compactRevision) return of(null)
   // The leader may have been faster.

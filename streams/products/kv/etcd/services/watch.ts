@@ -28,7 +28,7 @@ import { Refused } from '../../router/groups.js'
 import type { Changes } from '../../server/watch.js'
 import { WatchError } from '../../watchError.js'
 import { type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, streaming, whenReserved } from '../grpc.js'
+import { type GrpcCall, type Method, streaming, whenReserved } from '../grpc.js'
 import type { event } from '../messages/kv.js'
 import { type WatchCreateRequest, type WatchRequest, watchRequest, watchResponse, type WatchResponse } from '../messages/watch.js'
 import type { MessageOf } from '../protobuf.js'
@@ -61,7 +61,7 @@ export const watchService = (context: EtcdContext): Readonly<Record<string, Meth
   return { Watch: streaming(watchRequest, watchResponse, (request$, call) => watches(context, eventOf, request$, call)) }
 }
 
-const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<WatchRequest>, call: Call): Observable<WatchResponse> =>
+const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<WatchRequest>, call: GrpcCall): Observable<WatchResponse> =>
   defer(() => {
     const canceled$ = new Subject<number>()
     const asked$ = new Subject<void>()
@@ -122,7 +122,7 @@ const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<Wa
 /** The changes that a user may see, each when there is memory for it. Left: the past is compacted. */
 const changesFor = (
   { gateway, users, server }: EtcdContext,
-  call: Call,
+  call: GrpcCall,
   user: RequestUser | undefined,
   request: GatewayWatch,
 ): either.Either<Compacted, Observable<Changes>> => {
@@ -140,7 +140,7 @@ const changesFor = (
 /** Begins a watch for the user of the call. A watch that fails with a `Status` is refused. */
 const forUser = (
   context: EtcdContext,
-  call: Call,
+  call: GrpcCall,
   begin: (user: RequestUser | undefined) => Observable<WatchResponse>,
 ): Observable<WatchResponse> =>
   userOf(context, call, ['read']).pipe(

@@ -6,7 +6,7 @@ import { checkedBody, snapshotPieces } from '../../../../../src/products/kv/snap
 import type { KvStore } from '../../../../../src/products/kv/store.js'
 import { inTimeSlices } from '../../../../stateMachine/inTimeSlices.js'
 import { type EtcdContext, headerAt, statusOf } from '../context.js'
-import { type Call, type Method, streaming, unary } from '../grpc.js'
+import { type GrpcCall, type Method, streaming, unary } from '../grpc.js'
 import { empty, hashKvRequest, hashKvResponse, hashResponse, snapshotResponse } from '../messages/maintenance.js'
 import { snapshotFile } from '../snapshotFile.js'
 import { failure } from '../status.js'
@@ -19,7 +19,7 @@ import { readingSlowly } from '../../server/defragmenting.js'
 export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const { server, scheduler } = context
   /** The store of this server, which asks no other: a backup matters most when the others are lost. */
-  const storeFor = (call: Call): Observable<KvStore> =>
+  const storeFor = (call: GrpcCall): Observable<KvStore> =>
     allowedHere(context, call, 'backup').pipe(
       mergeMap(() => server.store$),
       filter(({ historyId }) => historyId !== null),

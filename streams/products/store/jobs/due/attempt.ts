@@ -20,7 +20,7 @@ import { DispatchError, type DispatchEnding } from '../../dispatch/dispatch.js'
 import type { Command } from '../../define/slice.js'
 import { withTimeout } from '../timeout.js'
 
-export interface Failure {
+export interface AttemptFailure {
   readonly error: unknown
   /** If the work is done: the command that was not reduced, and those after it. They stand in for its next result. */
   readonly unsent?: ObservableInput<Command>
@@ -46,9 +46,9 @@ export interface AttemptContext {
 export const attempt = (
   work: (signal: HostSignal) => unknown,
   { dispatch, isDue, drops, timeoutMs, scheduler, asyncContext }: AttemptContext,
-): Observable<Failure | null> =>
+): Observable<AttemptFailure | null> =>
   defer(() => {
-    let ofWork: Failure | undefined
+    let ofWork: AttemptFailure | undefined
     let ofCommand: { readonly error: unknown; readonly unsent: Command[] } | undefined
     let ifDue = false
     let isDropped = false
@@ -80,7 +80,7 @@ export const attempt = (
       )
     }
     // A retry gets the commands in the kind in which the work has given them: at once, or as a stream.
-    const failureOfCommand = (): Failure | undefined => (ifDue ? ofCommand : ofCommand && { ...ofCommand, unsent: from(ofCommand.unsent) })
+    const failureOfCommand = (): AttemptFailure | undefined => (ifDue ? ofCommand : ofCommand && { ...ofCommand, unsent: from(ofCommand.unsent) })
     return concat(
       command$.pipe(concatMap(send), ignoreElements()),
       defer(() => of(ofWork ?? failureOfCommand() ?? null)),

@@ -33,7 +33,7 @@ import type { MarkRun } from '../runMarkers.js'
 import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder } from '../singleton.js'
-import { attempt, type AttemptContext, type Failure } from './attempt.js'
+import { attempt, type AttemptContext, type AttemptFailure } from './attempt.js'
 import type { DueEvent, DueTime, TunedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 import { isInSeconds, objectIn, oddNumberIn } from './oddTimes.js'
@@ -60,7 +60,7 @@ export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncCon
 /** What the next attempt must know. */
 interface Retry {
   readonly attempt: number
-  readonly unsent?: Failure['unsent'] | undefined
+  readonly unsent?: AttemptFailure['unsent'] | undefined
 }
 
 /**
@@ -148,7 +148,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
     const row = (partAt(store$.value.state, path) as AnyTable)[internals].rowAt(time.id)
     return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
   }
-  const endOf = (failure: Failure | null): DueEvent => {
+  const endOf = (failure: AttemptFailure | null): DueEvent => {
     const isStillDue = isDue()
     const retry = { inMs: doubled(count, retryMs), note: { attempt: count + 1, unsent: failure?.unsent } }
     end(entry, failure !== null && isStillDue ? retry : undefined)

@@ -5,7 +5,7 @@ import { encodeUtf8 } from '../../../../../src/platform.js'
 import type { RunNote } from '../../../../../src/products/store/log/jobs.js'
 import type { RunLog } from '../log.js'
 import type { MarkRun } from '../runMarkers.js'
-import type { Failure } from './attempt.js'
+import type { AttemptFailure } from './attempt.js'
 import type { TunedDue } from './options.js'
 import { timeOf } from './queue.js'
 
@@ -85,11 +85,11 @@ export class Suspects {
   }
 
   /** The run of an entry, between two notes if it is suspected. */
-  watching(entry: string, attempt: number, run$: Observable<Failure | null>): Observable<Failure | null> {
+  watching(entry: string, attempt: number, run$: Observable<AttemptFailure | null>): Observable<AttemptFailure | null> {
     const isSuspected = this.#suspected > 0 && timeOf(entry) <= this.#heldAt && attempt <= maxNotedAttempts
     if (!isSuspected && this.lostRuns(entry) === 0) return this.mark(run$, 0)
     const note = this.#noteOf(rowOf(entry))
-    const ended = (failure: Failure | null): Observable<Failure | null> => {
+    const ended = (failure: AttemptFailure | null): Observable<AttemptFailure | null> => {
       const isDone = failure === null || failure.unsent !== undefined
       if (isDone) this.#suspected--
       this.#running.delete(note.row)

@@ -1,4 +1,4 @@
-import type { Batch, BatchId, RestoredCommands } from '../../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, BatchId, RestoredCommands } from '../../../../../src/products/store/dispatch/outbox.js'
 import { toJson } from '../../../../../src/values/json.js'
 import { Unanswered } from '../../../../storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../../storage/records/records.js'
@@ -58,7 +58,7 @@ export class CommandRecords {
   }
 
   /** False if no page can have sent this batch. */
-  hasSerials({ id, commands }: Batch<PendingCommand>): boolean {
+  hasSerials({ id, commands }: OutboxBatch<PendingCommand>): boolean {
     return this.wanted.get(commands[0]!) === id
   }
 

@@ -10,7 +10,7 @@ import {
 } from 'rxjs'
 import * as shape from '../../../../../src/products/store/format/shape.js'
 import { connected, Unanswered } from '../../../../storage/indexedDb/browser.js'
-import { type RecordWrite, type Range, type Records, remove } from '../../../../storage/records/records.js'
+import { type RecordWrite, type RecordRange, type Records, remove } from '../../../../storage/records/records.js'
 import { decodeUtf8, encodeUtf8 } from '../../../../../src/platform.js'
 import { isBytes } from '../../../../../src/values/plain.js'
 import { stateToJson } from '../../../../../src/values/json.js'
@@ -81,18 +81,18 @@ export const StoredCommand = shape.type({
 })
 export type StoredCommand = shape.TypeOf<typeof StoredCommand>
 
-const beginningWith = (prefix: string): Range => ({ from: prefix, to: `${prefix}~` })
+const beginningWith = (prefix: string): RecordRange => ({ from: prefix, to: `${prefix}~` })
 
 export const tabs = beginningWith('tab ')
 export const allCommands = beginningWith('command ')
 /** The rows of the table at this path, or of all tables. */
-export const rowsOf = (path?: ReadonlyArray<unknown>): Range => beginningWith(path === undefined ? 'row ' : `row ${JSON.stringify(path)} `)
+export const rowsOf = (path?: ReadonlyArray<unknown>): RecordRange => beginningWith(path === undefined ? 'row ' : `row ${JSON.stringify(path)} `)
 export const rowKey = (path: ReadonlyArray<unknown>, key: string): string => rowsOf(path).from + JSON.stringify(key)
 export const queries = beginningWith('query ')
 export const queryKey = (key: string): string => `query ${key}`
 export const resultKey = (key: string): string => `result ${key}`
 export const tabKey = (tab: string): string => `tab ${tab}`
-export const commandsOf = (tab: string): Range => beginningWith(`command ${tab} `)
+export const commandsOf = (tab: string): RecordRange => beginningWith(`command ${tab} `)
 export const commandKey = (tab: string, number: number): string => `command ${tab} ${String(number).padStart(16, '0')}`
 
 export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: encodeUtf8(stateToJson(value)) })

@@ -1,6 +1,6 @@
 import * as shape from '../../../../../src/products/store/format/shape.js'
 import { normalizeCommand, type StoreCommand } from '../../../../../src/products/store/format/command.js'
-import type { Batch, BatchId, RestoredCommands } from '../../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, BatchId, RestoredCommands } from '../../../../../src/products/store/dispatch/outbox.js'
 import { utf8Length } from '../../../../../src/platform.js'
 import { Dispatched } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
@@ -22,7 +22,7 @@ interface Found extends RestoredCommands<PendingCommand> {
 
 /** The commands in the records of a tab. One that was sent goes again even if this code does not know it. */
 export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: RootReducer): Found => {
-  const batches = new Map<string, Batch<PendingCommand> & { readonly commands: PendingCommand[] }>()
+  const batches = new Map<string, OutboxBatch<PendingCommand> & { readonly commands: PendingCommand[] }>()
   const waiting: PendingCommand[] = []
   const refused: [StoreCommand, string][] = []
   const times = new Map<PendingCommand, number>()

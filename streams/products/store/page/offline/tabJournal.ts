@@ -21,7 +21,7 @@ import {
 import * as shape from '../../../../../src/products/store/format/shape.js'
 import type { StoreCommand } from '../../../../../src/products/store/format/command.js'
 import {
-  type Batch,
+  type OutboxBatch,
   type BatchId,
   indeterminate,
   type Outcomes,
@@ -129,7 +129,7 @@ export class TabJournal implements PageJournal {
     this.tasks.flush()
   }
 
-  store(batch: Batch<PendingCommand>): Observable<Response['result'] | null> {
+  store(batch: OutboxBatch<PendingCommand>): Observable<Response['result'] | null> {
     const times = {
       oldest: (): number => this.commands.timeOf(this.commands.inOrder()[0]!),
       batch: this.commands.hasSerials(batch) ? null : batch.commands.map((command) => this.commands.timeOf(command)),
@@ -150,7 +150,7 @@ export class TabJournal implements PageJournal {
     return ['Idle', 'Busy'].includes(this.tasks.state._tag)
   }
 
-  private storeSerials({ id, commands }: Batch<PendingCommand>): Observable<null> {
+  private storeSerials({ id, commands }: OutboxBatch<PendingCommand>): Observable<null> {
     this.commands.set(commands, id)
     return new Observable((subscriber) => this.tasks.flush(() => subscriber.next(null))).pipe(
       take(1),
@@ -337,7 +337,7 @@ export class TabJournal implements PageJournal {
 
   /** The outbox keeps the order in which it gets batches, so it gets the batches of all closed tabs at once. */
   private restore(taken: ReadonlyArray<RestoredCommands<PendingCommand>>): void {
-    const timeOf = ({ commands }: Batch<PendingCommand>): number => this.commands.timeOf(commands[0]!)
+    const timeOf = ({ commands }: OutboxBatch<PendingCommand>): number => this.commands.timeOf(commands[0]!)
     const batches = taken.flatMap(({ batches }) => batches).sort((a, b) => timeOf(a) - timeOf(b))
     this.turns.onAdopted()
     this.page.outbox().restore({ batches, waiting: taken.flatMap(({ waiting }) => waiting) }, this.commands.inOrder())

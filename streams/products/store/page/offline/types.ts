@@ -1,6 +1,6 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { StoreCommand } from '../../../../../src/products/store/format/command.js'
-import type { Batch, Response } from '../../../../../src/products/store/dispatch/outbox.js'
+import type { OutboxBatch, Response } from '../../../../../src/products/store/dispatch/outbox.js'
 import type { DispatchEnding } from '../../dispatch/dispatch.js'
 import type { Journal, Outbox, PendingCommand } from '../../dispatch/outbox.js'
 import type { RootReducer } from '../../../../../src/products/store/reduce/rootReducer.js'
@@ -71,7 +71,7 @@ export interface PageJournal extends Journal {
    * Waits for the older commands of other tabs, and stores the serials of a batch. Emits null when no other page could
    * send its commands under other serials. Emits an answer instead if the outbox must make another batch.
    */
-  store(batch: Batch<PendingCommand>): Observable<Response['result'] | null>
+  store(batch: OutboxBatch<PendingCommand>): Observable<Response['result'] | null>
   /** Stores what is left. Then another page may take the commands. */
   close(): Promise<void>
 }

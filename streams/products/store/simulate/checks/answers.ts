@@ -11,7 +11,7 @@ import { applyPatches } from '../../../../../src/values/applyPatches.js'
 import { canonical, type Change } from './history.js'
 
 /** The right answer to a query in one state of the log. `text` is that of `comparable`. */
-export type Answer =
+export type ExpectedAnswer =
   | { readonly _tag: 'Value'; readonly text: string }
   | { readonly _tag: 'Denied' }
   | { readonly _tag: 'Threw'; readonly error: unknown }
@@ -28,7 +28,7 @@ export interface Asking {
 }
 
 /** Calls the functions of a query anew, on the plain state: nothing is tracked, shared or patched. */
-export const answerAt = ({ state, version }: Change, asking: Asking, now: number): Answer => {
+export const answerAt = ({ state, version }: Change, asking: Asking, now: number): ExpectedAnswer => {
   const run = new TrackedRun(state)
   const answer = answerIn(
     state,
@@ -42,7 +42,7 @@ export const answerAt = ({ state, version }: Change, asking: Asking, now: number
   return run.time === null || answer._tag === 'Threw' ? answer : { _tag: 'Timed' }
 }
 
-const answerIn = (state: State, context: RunContext, asking: Asking): Answer => {
+const answerIn = (state: State, context: RunContext, asking: Asking): ExpectedAnswer => {
   const { query, input } = asking
   try {
     const args = query.parse(input)

@@ -14,7 +14,7 @@ import { fingerprintOf } from './fingerprint.js'
 import { type Change, History } from './history.js'
 import { KeyCheck } from './keys.js'
 import { PreviousReducerCheck } from './previous.js'
-import type { Reader } from './reader.js'
+import type { HistoryReader } from './reader.js'
 import { checkReads } from './reads.js'
 import { ReplicaCheck } from './replicas.js'
 import { breach } from './rule.js'
@@ -74,7 +74,7 @@ export class StoreChecks {
   }
 
   /** Checks the states of a store, its `changes`, and each call of its `dispatch` and `read`. */
-  watchStore(store: Store<State>, reader: Reader, process: Process): void {
+  watchStore(store: Store<State>, reader: HistoryReader, process: Process): void {
     const { history, replicas } = this
     internalsOfStore(store)
       .replica$.pipe(pairwise())

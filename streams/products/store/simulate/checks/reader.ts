@@ -16,7 +16,7 @@ const pauseMs = { min: 1, max: 1_000 }
  * A reader of `changes` that keeps its position on the volume of its replica. It goes on there after a restart, and
  * after the pauses that it makes, also in the middle of a batch.
  */
-export class Reader {
+export class HistoryReader {
   /** The number of the history's changes that it has passed. */
   count = 1
   private position: string | undefined

@@ -4,7 +4,7 @@ import { isTable } from '../../../../../src/values/tableInternals.js'
 import { fromJson } from '../../../../../src/values/json.js'
 import type { PageState } from '../../page/pageState.js'
 import type { UserCode } from '../users/code.js'
-import { type Answer, answerAt, type Asking, comparable } from './answers.js'
+import { type ExpectedAnswer, answerAt, type Asking, comparable } from './answers.js'
 import type { StoreChecks } from './checks.js'
 import { differenceText } from './difference.js'
 import { canonical, type Change } from './history.js'
@@ -37,7 +37,7 @@ export interface Shown extends Asking {
  *  4. a server shows a page all that was committed when the page began to connect.
  */
 export class Results {
-  private readonly answers = new WeakMap<Change, Map<string, Answer>>()
+  private readonly answers = new WeakMap<Change, Map<string, ExpectedAnswer>>()
 
   constructor(
     private readonly name: string,
@@ -88,7 +88,7 @@ export class Results {
     if (answer._tag === 'Denied' && page.phase === 'Received') return (what) => `shows ${what}, which \`allow\` denies it.`
     if (hasPending) return null
     const text = canonical(comparable(result.value))
-    const isShown = (one: Answer): boolean => one._tag === 'Timed' || (one._tag === 'Value' && one.text === text)
+    const isShown = (one: ExpectedAnswer): boolean => one._tag === 'Timed' || (one._tag === 'Value' && one.text === text)
     if (isShown(answer)) return null
     const hadIt = (): boolean =>
       this.checks.histories.some(({ changes }) => changes.findLast((change) => isShown(this.answerAt(change, shown))) !== undefined)
@@ -118,7 +118,7 @@ export class Results {
     else this.story.fail('no throw', `The query ${name} has failed. It needs \`allow\`, which returns true, false or a sentence at once.`)
   }
 
-  private answerAt(change: Change, shown: Shown): Answer {
+  private answerAt(change: Change, shown: Shown): ExpectedAnswer {
     const known = this.answers.get(change) ?? this.answers.set(change, new Map()).get(change)!
     const key = `${shown.history} ${shown.key}`
     return known.get(key) ?? known.set(key, answerAt(change, shown, this.wallNow())).get(key)!

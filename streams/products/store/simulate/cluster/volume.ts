@@ -8,17 +8,17 @@ import { SimulatedDirectory } from '../../../../storage/simulated/simulatedDirec
 import { SimulatedFiles, simulatedPath } from '../../../../storage/simulated/simulatedFiles.js'
 import { recoverCluster } from '../../../recovery/recoverCluster.js'
 import { atOnce } from '../../../../testing/simulate/decay.js'
-import { Reader } from '../checks/reader.js'
+import { HistoryReader } from '../checks/reader.js'
 
 /** The data directory of a replica, and the position of its reader. */
 export interface Volume {
   readonly directory: SimulatedDirectory
-  readonly reader: Reader
+  readonly reader: HistoryReader
 }
 
-export const emptyVolume = (): Volume => ({ directory: new SimulatedDirectory(), reader: new Reader() })
+export const emptyVolume = (): Volume => ({ directory: new SimulatedDirectory(), reader: new HistoryReader() })
 
-export const copyOf = ({ directory }: Volume): Volume => ({ directory: directory.copy(), reader: new Reader() })
+export const copyOf = ({ directory }: Volume): Volume => ({ directory: directory.copy(), reader: new HistoryReader() })
 
 /** The first volume of a new history, and the last index that it has from the former one. */
 export interface FirstVolume {

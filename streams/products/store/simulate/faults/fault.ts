@@ -1,5 +1,5 @@
 import type { Fault } from '../../../../testing/simulate/faults/fault.js'
-import type { Range } from '../../../../testing/simulate/random.js'
+import type { NumberRange } from '../../../../testing/simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { TunedOptions } from '../options.js'
 import type { Browser } from '../users/browser.js'
@@ -16,7 +16,7 @@ export interface Scene {
 /** A fault, or an act of the operator. */
 export interface StoreFault {
   readonly weight: number
-  readonly forMs?: Range
+  readonly forMs?: NumberRange
   /** The operator does one thing at a time, beside other faults. While an act is `alone`, all others wait. */
   readonly turn?: 'operator' | 'alone'
   /** The option of the application without which it cannot happen. */

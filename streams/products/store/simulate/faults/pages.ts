@@ -1,7 +1,7 @@
 import { internalsOfStore } from '../../internals.js'
 import { partLength } from '../../serve/framing.js'
 import { grown } from '../../../../testing/simulate/faults/fault.js'
-import { oneOf, type Range, whole } from '../../../../testing/simulate/random.js'
+import { oneOf, type NumberRange, whole } from '../../../../testing/simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { type Browser, tokenOf } from '../users/browser.js'
 import type { Page } from '../users/page.js'
@@ -175,7 +175,7 @@ const logout = inSecondTab(async (tab, browser, { run, operator }) => {
 })
 
 /** Most often it waits for a page with a command in flight: there a fault does most harm. Some faults hit all pages. */
-const atPage = (weight: number, forMs: Range, act: Act, needs: StoreFault['needs'] = 'serve'): StoreFault => ({
+const atPage = (weight: number, forMs: NumberRange, act: Act, needs: StoreFault['needs'] = 'serve'): StoreFault => ({
   weight,
   forMs,
   needs,

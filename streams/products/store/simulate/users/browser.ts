@@ -10,14 +10,14 @@ import type { Cluster } from '../cluster/cluster.js'
 import { Process } from '../../../../testing/runtime/process.js'
 import { commandText } from '../story.js'
 import type { UserCode } from './code.js'
-import { Link } from './link.js'
+import { UserLink } from './link.js'
 import { Page } from './page.js'
 import { SiteData } from './siteData.js'
 import type { Web } from './web.js'
 
 /** The browser of a user. Visits use one page from the login on. The link and the data outlive each page. */
 export class Browser {
-  readonly link = new Link()
+  readonly link = new UserLink()
   readonly data = new SiteData()
   /** The code of the present page. */
   code: UserCode

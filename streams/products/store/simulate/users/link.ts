@@ -7,7 +7,7 @@ const latencyMs = { min: 5, max: 60 }
 const segmentBytes = 16_384
 
 /** A user's way to the internet. */
-export class Link {
+export class UserLink {
   /** Null: online. Offline, connections are reset, or they carry nothing and stay open. */
   outage: 'reset' | 'silent' | null = null
   bytesPerMs = Infinity
@@ -69,7 +69,7 @@ class End extends Duplex {
   constructor(
     readonly side: 'page' | 'server',
     private readonly owner: Process,
-    private readonly link: Link,
+    private readonly link: UserLink,
     private readonly delayMs: number,
   ) {
     super()

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { Running } from '../cluster/machine.js'
 import type { Process } from '../../../../testing/runtime/process.js'
 import { watchedServe } from '../throws.js'
-import type { Link } from './link.js'
+import type { UserLink } from './link.js'
 
 /** All replicas serve under this name, as behind a load balancer. */
 const siteName = 'simulated'
@@ -42,7 +42,7 @@ export class Web {
   }
 
   /** The class `WebSocket` of a page. */
-  socketsOf(page: Process, link: Link): ConnectTuning['webSocket'] {
+  socketsOf(page: Process, link: UserLink): ConnectTuning['webSocket'] {
     const connect = (url: string): Socket => {
       const there = this.servers.get(link.nextHost ?? new URL(url).hostname)
       const [near, far] = link.connect(page, there?.process)

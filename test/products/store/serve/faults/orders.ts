@@ -1,6 +1,6 @@
 import assert from 'node:assert'
 import {
-  type Batch,
+  type OutboxBatch,
   countPending,
   emptyOutbox,
   listUnapplied,
@@ -32,7 +32,7 @@ type Numbered = QueuedCommand & { readonly n: number }
 const modelLog = () => {
   const sessions = new Map<number, { readonly first: number; readonly count: number }>()
   const applied: number[] = []
-  const arrive = ({ id: { session, first }, commands }: Batch<Numbered>): number | undefined => {
+  const arrive = ({ id: { session, first }, commands }: OutboxBatch<Numbered>): number | undefined => {
     if ((sessions.get(session)?.first ?? Infinity) < first) {
       sessions.set(session, { first, count: commands.length })
       applied.push(...commands.map(({ n }) => n))
@@ -46,7 +46,7 @@ const outbox: Property = (random) => {
   const context = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, lingerMs: oneOf(random, [0, 2]) }
   const { sessions, applied, arrive } = modelLog()
   const commands: Numbered[] = []
-  const lostTries: Batch<Numbered>[] = []
+  const lostTries: OutboxBatch<Numbered>[] = []
   const endings = new Map<number, string>()
   let state: OutboxState<Numbered> = emptyOutbox
   let lastSession = 0
@@ -63,7 +63,7 @@ const outbox: Property = (random) => {
   }
   const answer = (result: Response['result']): void =>
     take({ _tag: 'Answered', result, mayBeApplied: lostTries.includes(state.batches[0]!), context })
-  const commit = (batch: Batch<Numbered>): void => {
+  const commit = (batch: OutboxBatch<Numbered>): void => {
     const count = arrive(batch)
     answer(
       count === undefined ? { _tag: 'UnknownSession' } : count === 0 ? { _tag: 'Fenced' } : { _tag: 'Reduced', index: 1, problems: [] },
@@ -85,7 +85,7 @@ const outbox: Property = (random) => {
     () => lostTries.length > 0 && arrive(lostTries.at(-1)!),
     () => (random() < 0.8 ? sessions.clear() : take({ _tag: 'UserChanged' })),
   ]
-  const inFlight = (batch: Batch<Numbered>) => [
+  const inFlight = (batch: OutboxBatch<Numbered>) => [
     () => {
       lostTries.push(batch)
       take({ _tag: 'Tried', mayBeApplied: true })
