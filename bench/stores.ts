@@ -123,11 +123,11 @@ export const post = (port: number, method: string, body: object, timeout = 10_00
     asked.end(JSON.stringify(body))
   })
 
-const patienceMs = 1_800_000
+const timeoutMs = 1_800_000
 
 /** Repeats a call until it has an answer that `fits`. */
 export const answerTo = async (port: number, method: string, body: object, fits = (_: string): boolean => true): Promise<string> => {
-  for (const untilMs = performance.now() + patienceMs; performance.now() < untilMs;) {
+  for (const untilMs = performance.now() + timeoutMs; performance.now() < untilMs;) {
     const answer = await post(port, method, body)
     if (answer !== null && fits(answer)) return answer
     await pause(10)

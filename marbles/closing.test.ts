@@ -23,7 +23,7 @@ const expectStages = (marbles: string, closeOf: (begin: (stage: string) => void,
 
 const electionTimeoutMs = { min: 5, max: 10 }
 
-describe('a server finishes the work (w), settles, hands over (h), lingers (l), and closes its storage (s)', () => {
+describe('a server finishes the work (w), drains, hands over (h), lingers (l), and closes its storage (s)', () => {
   it.each([
     ['in this order', '-w---h--l--s', {}],
     ['and a follower has nothing to hand over', '-w---l--s', { server: follower() }],
@@ -52,7 +52,7 @@ describe('a server finishes the work (w), settles, hands over (h), lingers (l), 
   })
 })
 
-describe('a store begins (c), lets runs end, stops its jobs (j), settles, closes its server (s), and stops (x) after its last upload', () => {
+describe('a store begins (c), lets runs end, stops its jobs (j), drains, closes its server (s), and stops (x) after its last upload', () => {
   it.each([
     ['in this order', '-c--j---s-----x', {}],
     ['also if a run never ends', '-c-----j-s-----x', { runMs: 99 }],

@@ -78,8 +78,10 @@ const serve = async (call: CommandCall, options: DashboardOptions, first: Survey
     exhaustMap(async () => takeSurvey(await clusterNow(call, knowledge$.value), knowledge$.value.answered)),
     tap((survey) => knowledge$.next(learn(knowledge$.value, survey))),
   )
-  const deserted$ = visit$.pipe(startWith(null), debounceTime(lingerMs))
-  const following$ = visit$.pipe(exhaustMap(() => following(feed, knowledge$.pipe(map(({ latest }) => latest))).pipe(takeUntil(deserted$))))
+  const unvisited$ = visit$.pipe(startWith(null), debounceTime(lingerMs))
+  const following$ = visit$.pipe(
+    exhaustMap(() => following(feed, knowledge$.pipe(map(({ latest }) => latest))).pipe(takeUntil(unvisited$))),
+  )
 
   const routes = routesOf({
     knowledge: () => knowledge$.value,

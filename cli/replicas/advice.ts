@@ -1,4 +1,4 @@
-import { anchorsAmong } from '../../src/raft/autopilot/healing.js'
+import { fixedVotersAmong } from '../../src/raft/autopilot/healing.js'
 import { namesText } from '../../src/raft/autopilot/status.js'
 import type { Status } from '../../streams/replica/admin/protocol.js'
 
@@ -10,7 +10,7 @@ type Answers = ReadonlyArray<
 
 export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
   ...twoClusters(answers),
-  ...silentAnchors(answers),
+  ...silentFixedVoters(answers),
   ...silentLearners(answers),
   ...delayingNonVoters(answers),
 ]
@@ -26,14 +26,14 @@ export const twoClusters = (answers: Answers): ReadonlyArray<string> => {
 }
 
 /** Healing demotes other silent voters by itself, so the operator may wait in vain for these. */
-const silentAnchors = (answers: Answers): ReadonlyArray<string> => {
+const silentFixedVoters = (answers: Answers): ReadonlyArray<string> => {
   const { voters = [], options } = answers.find(({ leader, id }) => leader === id) ?? answers[0] ?? {}
   if (voters.length <= 3 || options?.heals !== true) return []
-  const anchors = anchorsAmong(options.peers)
-  const silent = anchors.filter((name) => voters.includes(name) && !answers.some(({ id }) => id === name))
+  const fixedVoters = fixedVotersAmong(options.peers)
+  const silent = fixedVoters.filter((name) => voters.includes(name) && !answers.some(({ id }) => id === name))
   if (silent.length === 0) return []
   return [
-    `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(anchors)}) ` +
+    `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(fixedVoters)}) ` +
       'are never demoted: to shrink the cluster, keep these running, and stop others one at a time.',
   ]
 }

@@ -11,7 +11,7 @@ import { type Details, type CliFailure, type CliOutcome, refused, unknown, usage
 import { counted, size } from '../view/format.js'
 import type { Cluster } from './cluster.js'
 import { connect, type Connection, type KeptConnection } from './connection.js'
-import type { Patience } from './patience.js'
+import type { Timeouts } from './timeouts.js'
 
 /** A replica sends a keep-alive each second, unless its application blocks it. */
 const silenceMs = 30_000
@@ -45,7 +45,7 @@ export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<C
     return usage('Usage', `This request has ${counted(length, 'byte')}, and the limit is ${size(maxRequestBytes)}: split it.`)
   const last = question.kept?.replica ?? null
   const replicas = last === null ? [...cluster.replicas] : [last, ...cluster.replicas.filter((other) => other !== last)]
-  const { patience } = cluster
+  const { timeouts } = cluster
   const begunAt = performance.now()
   for (;;) {
     const passed: Passed[] = []
@@ -58,8 +58,8 @@ export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<C
         replicas.push({ id: null, address: leader })
     }
     const spentMs = performance.now() - begunAt
-    const mayHelp = reasonOf(passed) === 'Unavailable' ? patience.assumeBusy(spentMs, replicas.length) : reasonOf(passed) === 'NoLeader'
-    if (!mayHelp || question.signal?.aborted === true || spentMs >= patience.limitMs(searchMs)) return nowhere(passed, patience.busyNote())
+    const mayHelp = reasonOf(passed) === 'Unavailable' ? timeouts.assumeBusy(spentMs, replicas.length) : reasonOf(passed) === 'NoLeader'
+    if (!mayHelp || question.signal?.aborted === true || spentMs >= timeouts.limitMs(searchMs)) return nowhere(passed, timeouts.busyNote())
     await pause(retryMs)
   }
 }
@@ -84,13 +84,13 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
   if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
   const { socket, welcome } = connection.right
   question.onWelcome?.(welcome)
-  const { patience } = cluster
-  const timeoutMs = question.timeoutMs === null ? (patience.givenMs ?? null) : patience.limitMs(question.timeoutMs)
+  const { timeouts } = cluster
+  const timeoutMs = question.timeoutMs === null ? (timeouts.givenMs ?? null) : timeouts.limitMs(question.timeoutMs)
   const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
   if (question.signal !== undefined) addAbortSignal(question.signal, socket)
   try {
     socket.write(adminFrame(question.request))
-    const answer = await answerOn(connection.right, question, patience)
+    const answer = await answerOn(connection.right, question, timeouts)
     if (answer._tag !== 'Elsewhere') question.kept?.keep(replica, connection.right)
     return answer
   } finally {
@@ -101,7 +101,7 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
 
 class Timeout extends Error {}
 
-const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>, patience: Patience): Promise<CliOutcome | Elsewhere> => {
+const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>, timeouts: Timeouts): Promise<CliOutcome | Elsewhere> => {
   for (;;) {
     const silence = setTimeout(() => socket.destroy(new Timeout(`it was silent for ${silenceMs} ms`)), silenceMs)
     const frame = await frames.next().then(
@@ -111,7 +111,7 @@ const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>
     clearTimeout(silence)
     if (frame?.type !== frameType.output) {
       const ending = frame === null ? null : decodedFrame(Ending, frame)
-      if (ending === null) return brokenOff(question.request, socket.errored, patience.busyNote())
+      if (ending === null) return brokenOff(question.request, socket.errored, timeouts.busyNote())
       if (ending._tag === 'Refused' && ending.reason === 'NoStore' && question.unsupported !== undefined)
         return { _tag: 'Elsewhere', reason: ending.reason, message: question.unsupported, leader: null }
       return ending._tag === 'Elsewhere' ? ending : outcomeOf(ending, question)

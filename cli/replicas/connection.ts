@@ -56,7 +56,7 @@ export class KeptConnection {
 
 /** Calls a replica, and checks who answers. Left: why it takes no request. */
 export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promise<either.Either<CliFailure<'Refused'>, Connection>> => {
-  const { sockets, patience } = cluster
+  const { sockets, timeouts } = cluster
   const socket = sockets.connect(replica.address).on('error', () => undefined)
   const connection = { socket, frames: framesOf(socket, maxFrameBytes) }
   const late = new Error()
@@ -65,7 +65,7 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
   let deadline: NodeJS.Timeout | undefined
   // Another replica may say meanwhile that the cluster is busy. The kernel connects at once even then.
   const wait = (): void => {
-    const moreMs = waitedMs === 0 || isConnected ? patience.welcomeMs() - waitedMs : 0
+    const moreMs = waitedMs === 0 || isConnected ? timeouts.welcomeMs() - waitedMs : 0
     if (moreMs <= 0) return void socket.destroy(late)
     waitedMs += moreMs
     deadline = setTimeout(wait, moreMs)
@@ -76,11 +76,11 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
     const { code, message } = error as NodeJS.ErrnoException
     if (!isConnected)
       return refused('Unavailable', `It is not reached (${error === late ? `no answer within ${waitedMs} ms` : (code ?? message)}).`)
-    return error === late ? refused('Unavailable', patience.noteSilence(waitedMs)) : hungUp(cluster)
+    return error === late ? refused('Unavailable', timeouts.noteSilence(waitedMs)) : hungUp(cluster)
   })
   clearTimeout(deadline)
   if ('id' in welcome) {
-    patience.hear(welcome.slackMs)
+    timeouts.hear(welcome.slackMs)
     return either.right({ ...connection, welcome })
   }
   socket.destroy()

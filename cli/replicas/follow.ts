@@ -69,9 +69,9 @@ export const follow: Command = async (call) => {
 const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine`.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
-const hasLostReplica = (outcome: CliOutcome, { patience }: Cluster): boolean =>
+const hasLostReplica = (outcome: CliOutcome, { timeouts }: Cluster): boolean =>
   outcome._tag === 'Refused' &&
-  (outcome.reason === 'Timeout' ? patience.givenMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
+  (outcome.reason === 'Timeout' ? timeouts.givenMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
 
 const gapOf = (from: number, index: number, json: boolean): string =>
   json

@@ -15,7 +15,7 @@ export const found: Command = (call) => withCluster(atPortsOfServers(call), unti
 
 /** Asks until a replica has data. A founder closes its port for a moment when it founds, and may only be starting. */
 const untilFounded = async (cluster: Cluster): Promise<CliOutcome> => {
-  const deadline = performance.now() + (cluster.patience.givenMs ?? foundingMs)
+  const deadline = performance.now() + (cluster.timeouts.givenMs ?? foundingMs)
   const permitted = new Set<string | null>()
   /** True once a request had no answer. It may have founded the cluster. */
   let isUnsure = false

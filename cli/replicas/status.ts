@@ -32,7 +32,7 @@ export const askMembers = (cluster: Cluster): Promise<ReadonlyArray<Asked>> =>
 const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
   const begunAt = performance.now()
   const first = await askAll(cluster, cluster.replicas)
-  const isWorthRetry = first.every(({ status }) => status === null) && cluster.patience.assumeBusy(performance.now() - begunAt, 1)
+  const isWorthRetry = first.every(({ status }) => status === null) && cluster.timeouts.assumeBusy(performance.now() - begunAt, 1)
   const named = isWorthRetry ? await askAll(cluster, cluster.replicas) : first
   return [...withNames(named), ...(await askAll(cluster, othersOf(named)))]
 }

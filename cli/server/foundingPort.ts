@@ -3,7 +3,7 @@ import { founding } from '../../streams/replica/admin/founding.js'
 import { refused } from '../../streams/replica/admin/protocol.js'
 import { serveAdmin } from '../../streams/replica/admin/serve.js'
 import { healthOf } from '../../streams/replica/health.js'
-import type { TunedReplica } from '../../streams/replica/options.js'
+import type { ResolvedReplica } from '../../streams/replica/options.js'
 import type { Autopilot } from '../../streams/replica/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../../streams/network/tcp/options.js'
 import { defaultClock as scheduler } from '../../streams/server/options/options.js'
@@ -14,7 +14,7 @@ const otherwise = refused('NotUnderstood', 'It is a server of `rxraft serve`: na
  * A server with an autopilot answers `rxraft found` at its port for servers, and no other command. An empty store has
  * no users who could be asked for a right, so the caller proves what a member does.
  */
-export const foundingPort = (options: TunedReplica, autopilot: Autopilot, raft: Parameters<typeof healthOf>[1]): AdmitAdmin =>
+export const foundingPort = (options: ResolvedReplica, autopilot: Autopilot, raft: Parameters<typeof healthOf>[1]): AdmitAdmin =>
   serveAdmin({
     welcome: { id: options.id, cluster: options.cluster },
     access: () => accessOf(options, healthOf(autopilot, raft)),

@@ -26,9 +26,9 @@ import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 import { rewording } from '../../streams/replica/advice.js'
 import { healthOf, type ReplicaHealth } from '../../streams/replica/health.js'
 import { openHealthOf } from '../../streams/replica/openHealth.js'
-import { tunedReplica } from '../../streams/replica/options.js'
+import { resolvedReplica } from '../../streams/replica/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/replica/recording.js'
-import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/replica/runtime.js'
+import { notifying, manualRuntime, automaticRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/replica/runtime.js'
 import { watchSlowWrites } from '../../streams/replica/slowWrites.js'
 import { Events } from '../../streams/replica/autopilot/events.js'
 import type { AdmitAdmin } from '../../streams/network/tcp/options.js'
@@ -121,15 +121,15 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const disk = { id, notify, growBytes: growBytesFor(tuning), ...(isNamed && { clusterId: cluster }) }
   const tcp = networkOptions(setup, events.notice)
   if (autopilot === undefined)
-    return operatedRuntime(data, { tcp, disk }).pipe(
+    return manualRuntime(data, { tcp, disk }).pipe(
       mergeMap((runtime) => serviceIn({ id, ...runtime, ...sizing, shards, conditions }).pipe(map((service) => ({ runtime, service })))),
     )
 
   const { address, mayFound, heal } = autopilot
   const { peers, listen, tls } = tcp
-  const options = tunedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
+  const options = resolvedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
   const admitAdmin: AdmitAdmin = (socket, mayBe) => admin(socket, mayBe)
-  const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk, admitAdmin })
+  const runtime = automaticRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk, admitAdmin })
   const reword = rewording(runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
   const { isHeld$, reachesAll } = runtime.autopilot
   const wiring = { conditions, reword, isHeld$, reachesAll }

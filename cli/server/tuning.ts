@@ -14,9 +14,9 @@ export type ServerTuning = Partial<Tuning> &
 
 /** The options of a server from the settings, and the interval at which its view is updated. */
 export const tuningOf = (settings: Settings): either.Either<CliOutcome, ServerTuning> =>
-  either.map((compaction: CompactionPolicy | null): ServerTuning => ({ ...tuned(settings), compaction }))(compactionOf(settings))
+  either.map((compaction: CompactionPolicy | null): ServerTuning => ({ ...resolved(settings), compaction }))(compactionOf(settings))
 
-const tuned = ({
+const resolved = ({
   heartbeatMs,
   electionTimeoutMs,
   electionPriority,

@@ -1,4 +1,4 @@
-import { tunedOptions } from '../../streams/products/store/simulate/checkOptions.js'
+import { resolvedOptions } from '../../streams/products/store/simulate/checkOptions.js'
 import { journalOf } from '../../streams/products/store/simulate/journal/app.js'
 import type { SimulateStoreOptions, StoreFaultName } from '../../streams/products/store/simulate/options.js'
 import { type SimulationOutcome, runOnce } from '../../streams/products/store/simulate/run.js'
@@ -32,7 +32,7 @@ const runOf =
     const faults = names?.map(storeFaultOf)
     const isIdle = operationsPerSecond === 0
     const load = isIdle ? { visits: 0 } : { pauseMs: Math.ceil((2_000 * clients) / operationsPerSecond) }
-    const options = tunedOptions({ durationMs: forMs, ...load, ...(faults && { faults }), ...further })
+    const options = resolvedOptions({ durationMs: forMs, ...load, ...(faults && { faults }), ...further })
     const app = journalOf(seed, clients, faults?.includes('deploy') ?? random() < 0.5)
     const outcome = await runOnce(seed, app as never, { ...options, replicas: servers ?? oneOf(random, [3, 5, 7]) }, inspect)
     // Only faults that were asked for must have an effect.
@@ -68,7 +68,7 @@ const run: SeedRunner['run'] = async (seed, options, inspect): Promise<RunFacts>
 const explain: SeedRunner['explain'] = async (seed, options) => {
   const runWith = runOf(seed, options)
   const first = { options: {}, outcome: await runWith({}) }
-  const { result, failure } = (first.outcome.failure === null ? first : await shrink(runWith, first, tunedOptions({}))).outcome
+  const { result, failure } = (first.outcome.failure === null ? first : await shrink(runWith, first, resolvedOptions({}))).outcome
   const verdict = failure === null ? 'nothing is wrong' : `${failure.rule}\n  ${failure.message}`
   return [`seed ${seed}, ${result.simulatedMs} ms`, ...result.story, verdict, ''].join('\n')
 }

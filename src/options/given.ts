@@ -25,7 +25,7 @@ export const checked = <O extends object, D extends object, Name extends string>
   checks: Readonly<Record<Name, Check>> & NoInfer<Exactly<O, Name>>,
   wording?: Wording,
 ): D & O => {
-  const tuned = { ...defaults, ...known<O, Name>(options, namesIn<Record<Name, Check>>(checks) as Names<O, Name>, wording) }
-  check<object>(tuned, checks)
-  return tuned
+  const resolved = { ...defaults, ...known<O, Name>(options, namesIn<Record<Name, Check>>(checks) as Names<O, Name>, wording) }
+  check<object>(resolved, checks)
+  return resolved
 }

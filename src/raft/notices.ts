@@ -26,7 +26,7 @@ const taggedNotices = {
   Pause: { ms: number },
   /** The sender's last stall has ended `agoMs` ago (stalls.ts). */
   Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number },
-  /** The question that follows the ballast of a round. `sentAt` is a time of its sender. */
+  /** The question that follows the padding of a round. `sentAt` is a time of its sender. */
   LinkTried: { round: number, sentAt: number },
   /** The answer repeats both. `wouldDesert` is true if its sender would help to replace the leader. */
   LinkAnswered: { round: number, sentAt: number, wouldDesert: boolean },

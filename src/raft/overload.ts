@@ -28,7 +28,7 @@ export interface Overload {
   /** The last samples, oldest first. */
   readonly samples: ReadonlyArray<Sample>
   /** Null unless the replica is overloaded. `advised` is null if a shorter queue may serve no more callers in time. */
-  readonly finding: { readonly patienceMs: number; readonly advised: number | null } | null
+  readonly finding: { readonly giveUpMs: number; readonly advised: number | null } | null
 }
 
 export const noOverload: Overload = { samples: [], finding: null }
@@ -39,8 +39,8 @@ const losing = { begins: 8, lasts: 3 }
 /** A store answers a whole batch at once, which may take longer than the window. So the samples of a loss are kept. */
 const maxSamples = 60
 
-/** A caller with less patience may give up a command that has met no queue, for example in a distant cluster. */
-const minPatienceMs = 500
+/** A caller with a shorter timeout may give up a command that has met no queue, for example in a distant cluster. */
+const minGiveUpMs = 500
 
 const isLosing = ({ abandoned, served }: Sample): boolean => 10 * abandoned > served
 
@@ -60,23 +60,23 @@ const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
   const sum = (field: 'served' | 'abandoned' | 'waitedMs', some = samples): number =>
     some.reduce((total, sample) => total + sample[field], 0)
   const half = samples.length >> 1
-  const patienceMs = Math.round(sum('waitedMs') / sum('abandoned'))
+  const giveUpMs = Math.round(sum('waitedMs') / sum('abandoned'))
   // This many commands are served in half of the time that a caller waits.
-  const advised = Math.max(1, Math.floor((sum('served') * patienceMs) / (2 * samples.length * sampleEveryMs)))
+  const advised = Math.max(1, Math.floor((sum('served') * giveUpMs) / (2 * samples.length * sampleEveryMs)))
   const lossBegins = samples.findIndex(isLosing)
   const isServing = sum('served', samples.slice(lossBegins + 1, half)) > 0 && sum('served', samples.slice(half)) > 0
   if (!isServing || samples.slice(half).some(({ pending }) => pending <= advised)) return null
-  return { patienceMs, advised: patienceMs < minPatienceMs || samples.some(({ isSlowed }) => isSlowed) ? null : advised }
+  return { giveUpMs, advised: giveUpMs < minGiveUpMs || samples.some(({ isSlowed }) => isSlowed) ? null : advised }
 }
 
 export const overloadCondition = (
   id: NodeId,
   limit: 'maxPending' | 'maxProposals',
-  { patienceMs, advised }: NonNullable<Overload['finding']>,
+  { giveUpMs, advised }: NonNullable<Overload['finding']>,
 ): Condition => {
   const remedy =
     advised === null
       ? `Each command may take that long even without a queue, so a lower \`${limit}\` may not help. Let callers wait longer, or mend any other condition of ${id}.`
       : `Set \`${limit}: ${advised}\`, so that ${id} refuses the excess at once and serves the rest in time. To serve more, make the reducers faster.`
-  return { _tag: 'Overload', message: `Commands wait at ${id} until their callers give up, after about ${patienceMs} ms. ${remedy}` }
+  return { _tag: 'Overload', message: `Commands wait at ${id} until their callers give up, after about ${giveUpMs} ms. ${remedy}` }
 }

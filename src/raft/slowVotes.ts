@@ -58,11 +58,11 @@ const nextBallot = (ballot: Ballot, { at, event, before, after }: RaftStep): Bal
   if (ballot._tag === 'Writing' && writeProgress.acknowledged >= ballot.write)
     return { _tag: 'Stored', castAt: ballot.castAt, storedAt: at, unanswered: rivals(after) }
   if (ballot._tag !== 'Stored') return ballot
-  return { ...ballot, unanswered: ballot.unanswered.filter((voter) => !settles(event, voter, currentTerm)) }
+  return { ...ballot, unanswered: ballot.unanswered.filter((voter) => !endsWaitFor(event, voter, currentTerm)) }
 }
 
 /** True if the voter has answered in this term, or if the network says that it will not. */
-const settles = (event: RaftEvent, voter: NodeId, term: Term): boolean => {
+const endsWaitFor = (event: RaftEvent, voter: NodeId, term: Term): boolean => {
   if (event._tag === 'Unreachable' || event._tag === 'Ended') return event.peer === voter
   return (
     event._tag === 'Received' && event.message._tag === 'RequestVoteReply' && event.message.from === voter && event.message.term === term

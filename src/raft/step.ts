@@ -178,8 +178,8 @@ const receive = (server: ServerDraft, { message, incarnation = null, run = null 
   if (leads(server) && 're' in message) learnIncarnation(server, message.from, incarnation, at)
   const handled = handle(server, message, incarnation, run, at)
   const answered = hasReads(server) ? readsAfter(server, message, handled, at) : handled
-  const settled = isForwarding(server) ? [...answered, ...watchForwarded(server, message, at)] : answered
-  return converted.length === 0 ? settled : [...converted, ...settled]
+  const watched = isForwarding(server) ? [...answered, ...watchForwarded(server, message, at)] : answered
+  return converted.length === 0 ? watched : [...converted, ...watched]
 }
 
 const handle = (server: ServerDraft, message: Message, incarnation: Incarnation | null, run: Run | null, at: number): Decisions => {

@@ -69,7 +69,7 @@ export const successorsOf = (server: Server, fitnessOf: (id: NodeId) => Fitness)
  * True if each follower that keeps up has answered a request after `since`, and knows that the whole log is committed.
  * Then none of them has a forwarded proposal whose outcome a new term would hide.
  */
-export const areFollowersSettled = (server: Server, since: MessageSeq): boolean =>
+export const areFollowersDrained = (server: Server, since: MessageSeq): boolean =>
   answering(server)
     .filter(({ flow }) => flow === 'Replicate')
     .every(({ answered, sentCommit, inflight }) => answered.seq > since && sentCommit === server.log.lastIndex && inflight.length === 0)

@@ -6,7 +6,7 @@ import { applyDelta } from '../values/delta.js'
 import { isBytes } from '../values/plain.js'
 import { type Annotation, readAnnotation, type CommandVerdict } from './annotation.js'
 import type { Code } from './code.js'
-import { excerptOf } from './excerpt.js'
+import { partialStateOf } from './partialState.js'
 import { compareSeed } from './fields.js'
 import { noPieces, readState, type Replica, unchanged, verdictOf } from './replica.js'
 import { shareParts, sharePatch } from './sharing.js'
@@ -61,9 +61,9 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
 /** Decodes only the changed rows. Null if the codec must see the whole state, also for the words of its error. */
 const readChange = <S>(code: Code<S>, { stored: previous, value, fields }: Replica<S>, stored: unknown): Replica<S>['value'] | null => {
   if (code.layout === null || either.isLeft(value) || previous === undefined || isBytes(previous) || isBytes(stored)) return null
-  const excerpt = excerptOf(code.layout, stored, previous)
-  const read = readState(code, excerpt.value, fields)
-  return either.isRight(read) ? either.right(excerpt.graft(read.right, value.right, shareParts) as S) : null
+  const partial = partialStateOf(code.layout, stored, previous)
+  const read = readState(code, partial.value, fields)
+  return either.isRight(read) ? either.right(partial.graft(read.right, value.right, shareParts) as S) : null
 }
 
 /** A delta follows a state that is not stored only after a plain state machine of 0.8.0 has sent its snapshot. */

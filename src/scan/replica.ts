@@ -68,7 +68,7 @@ export const decodeState = <S>(code: Code<S>, data: Uint8Array, { added }: Field
   }
 }
 
-/** A stored state, or an excerpt of one, for readers. It shares those parts of the JSON that the codec keeps. */
+/** A stored state, whole or partial, for readers. It shares those parts of the JSON that the codec keeps. */
 export const readState = <S>(code: Code<S>, stored: unknown, fields: Fields): either.Either<unknown, S> => {
   if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, fields.added))
   return either.tryCatch(
@@ -101,7 +101,11 @@ export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fie
  * The outcome of a command for which the user's code has thrown. Before the reducer, only codecs run. A state without a
  * codec is invalid only by the fault of the reducer.
  */
-export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'>, thrown: unknown, hasReachedReducer = true): CommandVerdict => {
+export const verdictOf = (
+  { describe, isJson }: Pick<Code, 'describe' | 'isJson'>,
+  thrown: unknown,
+  hasReachedReducer = true,
+): CommandVerdict => {
   if (isInstance(thrown, Declination)) return { declined: { reason: thrown.reason } }
   const isOfCodec = !hasReachedReducer || (isInstance(thrown, InvalidState) && !isJson)
   return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }

@@ -85,7 +85,7 @@ export const stepResend = (state: Resend, event: ResendEvent, context: ResendCon
       return send(returned(event.batch, context), context)
     case 'Woken':
       if (state._tag === 'Returned') return send(state, context)
-      return state._tag === 'Awaited' ? settle(state, context) : [state, []]
+      return state._tag === 'Awaited' ? decide(state, context) : [state, []]
     default:
       return absurd(event)
   }
@@ -133,7 +133,7 @@ const takeAppended = ({ batch }: Sent, appended: EffectOf<'Appended'>, context: 
 }
 
 /** Once an entry of a later term is committed, this log has all entries of the former term that will ever count. */
-const settle = (state: Extract<Resend, { readonly _tag: 'Awaited' }>, context: ResendContext): Step => {
+const decide = (state: Extract<Resend, { readonly _tag: 'Awaited' }>, context: ResendContext): Step => {
   const { sent, until } = state
   const { log, commitIndex } = context.server
   if (log.termAt(commitIndex)! > sent.term)

@@ -5,7 +5,7 @@ import { keysOf } from '../values/changedParts.js'
 import { minJsonLength } from '../values/plain.js'
 import type { State } from '../values/state.js'
 import type { Forms } from './code.js'
-import { withoutRows } from './excerpt.js'
+import { withoutRows } from './partialState.js'
 import { isObjectLiteral, partAt } from '../records.js'
 import type { Layout } from './layout.js'
 

@@ -72,8 +72,8 @@ export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<
   const first = firstReplica(code)
   const data = contentIn(snapshot)
   // Only `value` has such a state, so a field that it hid would be lost.
-  const unconcealed: Code<S> = { ...code, forReaders: (decode) => decode() }
-  if (kindIn(snapshot) !== Kind.Snapshot) return { ...first, origin: 'Reducer', value: readState(unconcealed, data, first.fields) }
+  const keepingUnknown: Code<S> = { ...code, forReaders: (decode) => decode() }
+  if (kindIn(snapshot) !== Kind.Snapshot) return { ...first, origin: 'Reducer', value: readState(keepingUnknown, data, first.fields) }
   const { origin, pieces, deleted, seeds, isJson } = annotationOf(snapshot)
   if (origin === 'Seed') return { ...first, pieces, isAnnotated: true }
   const fields = compareSeed(code.seed, seeds)
@@ -81,7 +81,7 @@ export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<
   return {
     origin,
     stored: origin === 'Log' ? stored : undefined,
-    value: readState(origin === 'Log' ? code : unconcealed, stored, fields),
+    value: readState(origin === 'Log' ? code : keepingUnknown, stored, fields),
     fields,
     deleted,
     pieces,

@@ -103,7 +103,7 @@ const countCarried = (value: unknown): number => {
 /** True if the state carries this top-level field. */
 export const carriesField = (state: unknown, field: string): boolean => carriedBy(state).some(({ key }) => key === field)
 
-/** True if a collection carries a whole row. An excerpt would lose that row. */
+/** True if a collection carries a whole row. A partial state would lose that row. */
 export const carriesRow = (layout: Layout, value: unknown): boolean => {
   if (layout === null || typeof value !== 'object' || value === null) return false
   if ('fields' in layout) return [...layout.fields].some(([key, inner]) => carriesRow(inner, partAt(value, key)))

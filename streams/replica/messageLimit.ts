@@ -2,7 +2,7 @@ import { InvalidOption } from '../../src/options/invalidOption.js'
 import { defaultMaxFrameBytes } from '../network/tcp/options.js'
 import { defaultTuning, type Tuning } from '../server/options/options.js'
 import { entryHeaderBytes } from '../wire/entries.js'
-import type { TunedReplica } from './options.js'
+import type { ResolvedReplica } from './options.js'
 
 /** The names and numbers of a message take less. */
 const fieldBytes = 1 << 10
@@ -13,7 +13,7 @@ const snapshotBaseBytes = 48 << 10
  * Throws `InvalidOption` if the options allow a message that the network cannot carry. Such a message would stop each
  * leader that has to send it.
  */
-export const checkMessageLimit = ({ network, listen, ...tuning }: TunedReplica & Partial<Tuning>): void => {
+export const checkMessageLimit = ({ network, listen, ...tuning }: ResolvedReplica & Partial<Tuning>): void => {
   if (network === undefined && listen === null) return
   const { maxEntriesPerMessage = defaultTuning.maxEntriesPerMessage } = tuning
   const limit = network?.settings.maxMessageBytes ?? defaultMaxFrameBytes

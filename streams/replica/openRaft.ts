@@ -16,7 +16,7 @@ import { othersIn, type Own, ownNames, replicaNames, type ReplicaOptions } from 
 import { overloadAt } from './overload.js'
 import { opening, openReplica, type Replica } from './replica.js'
 import type { Platform } from './runtime.js'
-import { siteOf } from './site.js'
+import { createResources } from './resources.js'
 import { without } from '../../src/options/names.js'
 import { checkSnapshots, raftNames, serverAdvice } from '../server/optionNames.js'
 
@@ -70,20 +70,20 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 
 /** The same on a given platform, such as a simulated one. */
 export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> => {
-  const site = siteOf(platform, given)
+  const resources = createResources(platform, given)
   const options = raftOptionsIn(given)
   const handOver = { reporting: reporting(), takeOver: takingOver }
-  const overload = overloadAt(site)
+  const overload = overloadAt(resources)
   const server: Raft = createWiredRaft(
-    { ...options, id: site.id, network: site.network, storage: site.storage },
-    { ...site.wiring, handOver, linger, queueWatch: overload, heapBytes: oldSpaceHere() },
+    { ...options, id: resources.id, network: resources.network, storage: resources.storage },
+    { ...resources.wiring, handOver, linger, queueWatch: overload, heapBytes: oldSpaceHere() },
   )
-  return openReplica(site, {
+  return openReplica(resources, {
     server,
     internals: null,
     raft: server,
     parts: [overload],
-    replayed$: isScanMachine((given as Pick<RaftOptions, 'stateMachine'>).stateMachine) ? whenReplayed(site.wiring.state$) : undefined,
+    replayed$: isScanMachine((given as Pick<RaftOptions, 'stateMachine'>).stateMachine) ? whenReplayed(resources.wiring.state$) : undefined,
     readIndex: () => server.readIndex().progress$,
     contents: raftContents(server, given.scheduler),
     answers: raftAnswers,

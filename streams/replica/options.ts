@@ -115,7 +115,7 @@ export interface ReplicaPlace {
 }
 
 /** Fills in the defaults and checks the options. `tcpSettings` checks `secret` and `tls`. Throws `InvalidOption`. */
-export const tunedReplica = (options: ReplicaOptions) => {
+export const resolvedReplica = (options: ReplicaOptions) => {
   const { cluster = 'rxraft', mayFound, mayVote = true, heal, log, recorderBytes } = options
   const { id, data } = directoryIn(options)
   check(
@@ -129,11 +129,11 @@ export const tunedReplica = (options: ReplicaOptions) => {
     },
   )
   const place = options.network === undefined ? placeIn(id, options) : placeOnNetwork(id, cluster, options.network, options)
-  const tuned = { ...options, id, data, cluster, mayVote, ...healingIn(heal), ...place }
-  if (!mayVote && tuned.peers.has(id))
+  const resolved = { ...options, id, data, cluster, mayVote, ...healingIn(heal), ...place }
+  if (!mayVote && resolved.peers.has(id))
     throw new InvalidOption('mayVote', `must not be false for ${id}, because founders vote: give it a name that is not in \`peers\``)
   // A cluster on one machine is for development and tests.
-  return { ...tuned, mayFound: mayFound ?? [...tuned.peers.values()].every(({ host }) => isLoopback(host)) }
+  return { ...resolved, mayFound: mayFound ?? [...resolved.peers.values()].every(({ host }) => isLoopback(host)) }
 }
 
 /** The name of a replica, and its directory. That is null only beside a `storage`. Throws `InvalidOption`. */
@@ -163,7 +163,7 @@ const madeBy =
       throw new InvalidOption(option, `must come from ${maker} (docs/writing-a-sink.md): give any other one to createRaft or createStore`)
   }
 
-export type TunedReplica = ReturnType<typeof tunedReplica>
+export type ResolvedReplica = ReturnType<typeof resolvedReplica>
 
 const healingIn = (heal: ReplicaOptions['heal']): { readonly heals: boolean | null; readonly healing: Healing } => {
   if (heal === undefined || typeof heal === 'boolean') return { heals: heal ?? null, healing: defaultHealing }

@@ -3,12 +3,12 @@ import type { Condition } from '../../src/raft/conditions.js'
 import { noOverload, overloadCondition, type Sample, sampleEveryMs, stepOverload } from '../../src/raft/overload.js'
 import type { CommandQueue, QueueWatch } from '../server/contract/wiring.js'
 import type { Part } from './part.js'
-import type { Site } from './site.js'
+import type { ReplicaResources } from './resources.js'
 
 const slownesses = ['BusyEventLoop', 'SlowDisk', 'BusyThreadPool'] as const
 
 /** Reports and logs the condition `Overload`. The server or the store that gets this part tells it of its commands. */
-export const overloadAt = ({ id, scheduler, autopilot, wiring: { conditions, warn } }: Site): QueueWatch & Part<unknown> => {
+export const overloadAt = ({ id, scheduler, autopilot, wiring: { conditions, warn } }: ReplicaResources): QueueWatch & Part<unknown> => {
   const queue$ = new ReplaySubject<CommandQueue>(1)
   let since = { served: 0, abandoned: 0, waitedMs: 0 }
   const sample = ({ counts }: CommandQueue): Sample => {

@@ -7,7 +7,7 @@ import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { neverThrowing, warn } from '../base/warn.js'
-import type { Piloted } from './autopilot/autopilot.js'
+import type { SteeredRaft } from './autopilot/autopilot.js'
 import type { AdmitAdmin } from '../network/tcp/options.js'
 import type { Raft, StopReason } from '../server/createRaft.js'
 import type { MetricFamily } from '../server/metrics/metricFamilies.js'
@@ -25,12 +25,12 @@ import { countedBackups } from './backup/counted.js'
 import { type Backup, backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { openHealthOf } from './openHealth.js'
-import type { TunedReplica } from './options.js'
+import type { ResolvedReplica } from './options.js'
 import type { Part } from './part.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
 import { starting } from './runtime.js'
-import type { Site } from './site.js'
+import type { ReplicaResources } from './resources.js'
 import { explainingOwnCopy } from './ownCopy.js'
 import { watchSlowWrites } from './slowWrites.js'
 import { outsideRequests } from '../base/asyncContext.js'
@@ -88,7 +88,7 @@ interface Startable {
 }
 
 /** A store or a Raft server that is not started yet, and all in which the two differ. */
-interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readIndex' | 'missingSlices'> {
+interface Service<S extends Startable, Internals> extends Pick<SteeredRaft, 'readIndex' | 'missingSlices'> {
   readonly server: S
   readonly raft: Omit<Raft<never>, 'apply$' | 'changes'>
   /** The parts get these beside the server. */
@@ -104,51 +104,62 @@ interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readInd
   readonly failure$?: Observable<string>
 }
 
-/** Starts a server on its site, and makes it a replica. Resolves when its port is open, and it has its state. */
-export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
+/** Starts a server with its resources, and makes it a replica. Resolves when its port is open, and it has its state. */
+export const openReplica = async <S extends Startable, Internals>(
+  resources: ReplicaResources,
+  service: Service<S, Internals>,
+): Promise<S & Replica> => {
   const { server, internals, raft, parts, readIndex, missingSlices } = service
-  const explained = explainingOwnCopy(site.id, raft.rejected$, site.scheduler)
+  const explained = explainingOwnCopy(resources.id, raft.rejected$, resources.scheduler)
   const health = (): ReplicaHealth =>
     parts.reduce(
       (all, part) => ({ ...all, ...part.health?.(server, internals) }),
-      explained(healthOf(site.autopilot, raft, server.stopped$)),
+      explained(healthOf(resources.autopilot, raft, server.stopped$)),
     )
   const openHealth = (): ReplicaHealth =>
-    parts.reduce((all, part) => ({ ...all, ...part.openHealth?.(all) }), openHealthOf(site.id, health()))
-  const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
+    parts.reduce((all, part) => ({ ...all, ...part.openHealth?.(all) }), openHealthOf(resources.id, health()))
+  const backups = countedBackups((how) => backupStream(withOrigin(resources, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [
     backups.family(),
     ...parts.flatMap((part) => part.families?.(server, internals) ?? []),
   ]
-  const probes = probesOf(openHealth, raft, families, site.events.notice)
-  const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
+  const probes = probesOf(openHealth, raft, families, resources.events.notice)
+  const admin = adminOf(resources, service, {
+    health,
+    metrics: () => probes.metrics(),
+    backup: backups.uncounted,
+    countBackup: backups.count,
+  })
 
-  attachParts(site, service)
-  site.autopilot.steer({ ...raft, readIndex, missingSlices, lookAtLoop: site.wiring.lags.look })
-  site.admin$.next(admin)
-  logEvents(site, service)
-  await start(site, service)
-  await serveLocally(site, admin, raft.stopped$)
-  if (service.replayed$ !== undefined) await unlessStopped(site, raft, service.replayed$)
-  return Object.assign(server, { event$: new IterableObservable(site.events.event$), health, backup: backups.counted, ...probes })
+  attachParts(resources, service)
+  resources.autopilot.steer({ ...raft, readIndex, missingSlices, lookAtLoop: resources.wiring.lags.look })
+  resources.admin$.next(admin)
+  logEvents(resources, service)
+  await start(resources, service)
+  await serveLocally(resources, admin, raft.stopped$)
+  if (service.replayed$ !== undefined) await unlessStopped(resources, raft, service.replayed$)
+  return Object.assign(server, { event$: new IterableObservable(resources.events.event$), health, backup: backups.counted, ...probes })
 }
 
 /** The condition of a part is followed first, so that `health()` has it by the time that the part logs it. */
-const attachParts = <S extends Startable, Internals>(site: Site, { server, internals, raft, parts }: Service<S, Internals>): void => {
-  const { conditions, lags } = site.wiring
-  const ofEveryReplica: ReadonlyArray<Part<unknown>> = [slowWritesOf(site), lags]
+const attachParts = <S extends Startable, Internals>(
+  resources: ReplicaResources,
+  { server, internals, raft, parts }: Service<S, Internals>,
+): void => {
+  const { conditions, lags } = resources.wiring
+  const ofEveryReplica: ReadonlyArray<Part<unknown>> = [slowWritesOf(resources), lags]
   for (const part of [...parts, ...ofEveryReplica]) {
     if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
     part.attach?.(server, internals)
   }
 }
 
-const slowWritesOf = ({ id, options, scheduler, platform: { poolJob$ }, wiring: { state$, warn } }: Site): Part<unknown> => ({
+const slowWritesOf = ({ id, options, scheduler, platform: { poolJob$ }, wiring: { state$, warn } }: ReplicaResources): Part<unknown> => ({
   condition$: watchSlowWrites({ id, server: () => state$.value, scheduler, warn, poolJob$, hasOwnStorage: options.storage !== undefined }),
 })
 
 const withOrigin =
-  ({ options: { cluster }, autopilot, scheduler }: Site, contents: Service<Startable, unknown>['contents']) =>
+  ({ options: { cluster }, autopilot, scheduler }: ReplicaResources, contents: Service<Startable, unknown>['contents']) =>
   async (options: WaitOptions): Promise<Backup> => {
     const now = wallNowOf(scheduler)()
     return { ...(await contents(options)), cluster, history: autopilot.history() ?? undefined, now }
@@ -156,7 +167,7 @@ const withOrigin =
 
 /** Answers the command line. */
 const adminOf = <S extends Startable, Internals>(
-  { id, options, autopilot, events, scheduler, wiring }: Site,
+  { id, options, autopilot, events, scheduler, wiring }: ReplicaResources,
   { raft, readIndex, answers }: Service<S, Internals>,
   replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
 ): AdmitAdmin => {
@@ -181,12 +192,12 @@ const adminOf = <S extends Startable, Internals>(
   })
 }
 
-const shown = ({ listen, network, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
+const shown = ({ listen, network, peers, mayFound, mayVote, heals }: ResolvedReplica): Administered['options'] =>
   listen === null && network === undefined ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
 
 /** Gives the events and rejections to the option `log`, and the steps to the flight recorder. */
 const logEvents = <S extends Startable, Internals>(
-  { id, options: { log, data, recorderBytes }, events }: Site,
+  { id, options: { log, data, recorderBytes }, events }: ReplicaResources,
   { raft, failure$ }: Service<S, Internals>,
 ): void => {
   const lineOf = ({ level, message }: ReplicaEvent): string => `${id} ${level}: ${printable(message)}`
@@ -197,7 +208,11 @@ const logEvents = <S extends Startable, Internals>(
 }
 
 /** Waits for a stage of the start. Rejects with an `OpenError` at a stop or an abort before that. */
-const unlessStopped = async ({ signal }: Site, raft: Pick<Raft, 'stopped$' | 'kill'>, stage$: Observable<unknown>): Promise<void> => {
+const unlessStopped = async (
+  { signal }: ReplicaResources,
+  raft: Pick<Raft, 'stopped$' | 'kill'>,
+  stage$: Observable<unknown>,
+): Promise<void> => {
   const error = await firstValueFrom(
     merge(
       whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
@@ -211,9 +226,12 @@ const unlessStopped = async ({ signal }: Site, raft: Pick<Raft, 'stopped$' | 'ki
 }
 
 /** A failure after the start becomes an event. */
-const start = async <S extends Startable, Internals>(site: Site, { server, raft }: Service<S, Internals>): Promise<void> => {
-  const { id, platform, events } = site
-  await unlessStopped(site, raft, starting(site, server, raft))
+const start = async <S extends Startable, Internals>(
+  resources: ReplicaResources,
+  { server, raft }: Service<S, Internals>,
+): Promise<void> => {
+  const { id, platform, events } = resources
+  await unlessStopped(resources, raft, starting(resources, server, raft))
   server.stopped$.subscribe((reason) => {
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
     events.end()
@@ -224,7 +242,7 @@ const start = async <S extends Startable, Internals>(site: Site, { server, raft 
 
 /** A replica without a port opens one for the command line, if it has a directory. It goes on if that fails. */
 const serveLocally = (
-  { options, platform, events, scheduler }: Site,
+  { options, platform, events, scheduler }: ReplicaResources,
   admitAdmin: AdmitAdmin,
   stopped$: Observable<unknown>,
 ): Promise<void> =>

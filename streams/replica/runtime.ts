@@ -40,9 +40,9 @@ import { replicaMap } from '../storage/map/replicaMap.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { adminPort } from './admin/adminPort.js'
 import { BytePort } from './bytePort.js'
-import type { TunedReplica } from './options.js'
+import type { ResolvedReplica } from './options.js'
 import { TcpPort } from './tcpPort.js'
-import { trapsIn } from './traps.js'
+import { optionWarnings } from './optionWarnings.js'
 
 /** What a server runs on: a storage and a network. Nothing is opened before the server starts. */
 export interface Runtime {
@@ -74,7 +74,7 @@ export interface Platform {
 }
 
 /** For a directory that an operator has made. It may hold several groups. */
-export const operatedRuntime = (
+export const manualRuntime = (
   data: string,
   { tcp, disk }: RuntimeOptions,
 ): Observable<Runtime & { readonly network: TcpNetwork; readonly storage: DiskStorage & HostStorage }> =>
@@ -86,15 +86,15 @@ export const operatedRuntime = (
   )
 
 /** For a replica that looks after itself. Throws `InvalidOption`. */
-export const pilotedRuntime = (
-  options: TunedReplica,
+export const automaticRuntime = (
+  options: ResolvedReplica,
   events: Events,
   conditions: Conditions,
   { clientPort, disk, ...hooks }: Partial<RuntimeOptions> & Platform & TcpHooks = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
   const { id, data, listen, network: own, scheduler = defaultClock } = options
   const { port, tcp$, beside } = own === undefined ? overTcp(options, hooks) : overBytes(options, own, hooks)
-  if (hooks.port === undefined) for (const warning of trapsIn(options)) events.notice(warning)
+  if (hooks.port === undefined) for (const warning of optionWarnings(options)) events.notice(warning)
   const kept = withFounderTest(id, keptBy(options, events, { id, notify: notifying(events, conditions), ...disk }))
   const localData = listen === null && data !== null ? data : undefined
   const settings = { ...options, clientPort, localData, hasOwnStorage: options.storage !== undefined }
@@ -112,7 +112,7 @@ interface Ports extends Pick<Runtime, 'tcp$'> {
 }
 
 const overTcp = (
-  options: TunedReplica,
+  options: ResolvedReplica,
   { tcp, port: given, admitAdmin, slackMs }: Partial<RuntimeOptions> & Platform & TcpHooks,
 ): Ports => {
   const { id, cluster: clusterId, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
@@ -122,7 +122,7 @@ const overTcp = (
   return { port, tcp$: port.network$ }
 }
 
-const overBytes = (options: TunedReplica, { settings }: ByteNetwork, { admitAdmin, slackMs }: TcpHooks): Ports => {
+const overBytes = (options: ResolvedReplica, { settings }: ByteNetwork, { admitAdmin, slackMs }: TcpHooks): Ports => {
   const { id, cluster, listen, secret = null, tls = null, scheduler = defaultClock } = options
   const port = new BytePort({ ...settings, cluster }, slackMs)
   if (listen === null) return { port, tcp$: EMPTY, beside: (user) => port.run(user) }
@@ -153,7 +153,7 @@ export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ 
 type Kept = Pick<AutopilotOptions, 'storage' | 'record'>
 
 /** The log and the founding of a replica: in its data directory, or in a user's own storage. */
-const keptBy = ({ id, cluster, data, storage: own }: TunedReplica, events: Events, disk: DiskOptions): Kept => {
+const keptBy = ({ id, cluster, data, storage: own }: ResolvedReplica, events: Events, disk: DiskOptions): Kept => {
   const { fileSystem } = disk
   if (own !== undefined) {
     const { storage, record } = replicaMap(own.database, { id, cluster }, events.notice)

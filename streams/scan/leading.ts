@@ -36,7 +36,7 @@ const resentGraceMs = 30_000
 const roundMs = 10_000
 
 /** One term in which this server leads. */
-interface Office {
+interface Leadership {
   readonly term: number
   readonly reducer: LeaderReducer
   /** The state is current when this index is applied. */
@@ -46,7 +46,7 @@ interface Office {
 /** Runs the leader's pure step, and performs its effects. */
 export class Leading {
   private lead = noLead
-  private office: Office | null = null
+  private leader: Leadership | null = null
   private ledUnfitAt = -Infinity
   private readonly events: LeadEvent[] = []
 
@@ -57,28 +57,28 @@ export class Leading {
   ) {}
 
   /** True while commands must pass the reducer before Raft gets them. */
-  get isInOffice(): boolean {
-    return this.office !== null
+  get isLeader(): boolean {
+    return this.leader !== null
   }
 
   /** True while it needs `woken` after each step of the server, and `beat` with each heartbeat. */
   get isBusy(): boolean {
-    return this.lead.batches.length > 0 || this.office?.reducer.finding === 'Unfit' || this.isLookDue
+    return this.lead.batches.length > 0 || this.leader?.reducer.finding === 'Unfit' || this.isLookDue
   }
 
   /** A new leader looks at its state as soon as that is current, even if no command comes. */
   private get isLookDue(): boolean {
-    return this.office?.reducer.finding === 'Unseen' && this.options.scan.index >= this.office.endOfPast
+    return this.leader?.reducer.finding === 'Unseen' && this.options.scan.index >= this.leader.endOfPast
   }
 
   /** Takes each state of the server. */
   moved(server: Server): void {
     const { scan, scheduler } = this.options
-    if (this.office?.reducer.finding === 'Unfit') this.ledUnfitAt = scheduler.now()
-    if (!leads(server)) this.office = null
-    else if (this.office?.term !== server.currentTerm) {
+    if (this.leader?.reducer.finding === 'Unfit') this.ledUnfitAt = scheduler.now()
+    if (!leads(server)) this.leader = null
+    else if (this.leader?.term !== server.currentTerm) {
       const reducer = new LeaderReducer(scan, this.options, scheduler.now() - this.ledUnfitAt < roundMs)
-      this.office = { term: server.currentTerm, reducer, endOfPast: endOfPast(server) }
+      this.leader = { term: server.currentTerm, reducer, endOfPast: endOfPast(server) }
     }
   }
 
@@ -88,20 +88,20 @@ export class Leading {
 
   /** Appends an entry that lets the time of the idempotency keys pass. */
   expireKeys(): void {
-    if (this.isInOffice && !this.lead.batches.includes(expiry)) this.offer(expiry)
+    if (this.isLeader && !this.lead.batches.includes(expiry)) this.offer(expiry)
   }
 
   woken(): void {
     this.dispatch({ _tag: 'Woken' })
     const server = this.ports.server()
     if (server === null || !this.isLookDue || this.lead.batches.length > 0) return
-    const finding = this.office?.reducer.look(server)
+    const finding = this.leader?.reducer.look(server)
     if (finding === 'Busy') this.ports.wake()
     if (finding === 'UpkeepDue') this.dispatch({ _tag: 'UpkeepDue' })
   }
 
   beat(server: Server): void {
-    if (this.isInOffice) this.reassureFollowers(server)
+    if (this.isLeader) this.reassureFollowers(server)
   }
 
   /** An event that an effect causes waits until all effects of the step are performed. */
@@ -128,7 +128,7 @@ export class Leading {
     const { work } = this.notices
     if (batch === expiry) return 0
     if (isResent(batch)) return Math.max(resentGraceMs, graceMsOf(work))
-    const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.office!.term)
+    const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.leader!.term)
     return batch === upkeep || expectsSlowWork(work, canBeResent, this.options.scheduler.now()) ? graceMsOf(work) : 0
   }
 
@@ -139,13 +139,13 @@ export class Leading {
     switch (effect._tag) {
       case 'Reduce': {
         if (!hasOutcomes(server)) return
-        const reduced = this.office?.reducer.reduce(server, effect.batch, effect.roomBytes) ?? 'Waiting'
+        const reduced = this.leader?.reducer.reduce(server, effect.batch, effect.roomBytes) ?? 'Waiting'
         if (reduced === 'Busy') return ports.wake()
         return reduced === 'Waiting' ? undefined : this.dispatch(reduced)
       }
       case 'Submit':
         ports.submit(effect.batch)
-        return this.office?.reducer.submitted(ports.server() ?? server)
+        return this.leader?.reducer.submitted(ports.server() ?? server)
       case 'Announce':
         return notices.tellAll({ _tag: 'Grace', ms: effect.graceMs })
       case 'Heartbeat':

@@ -1,7 +1,7 @@
 import { leads } from '../../src/raft/state/server.js'
 import { Proposal } from '../sinks/proposal.js'
 import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
-import type { Gate } from './gate.js'
+import type { Admission } from './admission.js'
 import type { MachineOutcome } from './outcome.js'
 
 /** The proposals of a server's own clients that have not ended. */
@@ -10,14 +10,14 @@ export class PendingProposals {
   bytes = 0
 }
 
-/** The clients of a `scanMachine`, behind its gate. Commands that have changed nothing are counted apart. */
-export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate, pending: PendingProposals): ProposalsSink<R> => {
-  // With `forwards`, one batch is in flight at a time. The gate needs that also if Raft forwards nothing.
+/** The clients of a `scanMachine`, behind its admission. Commands that have changed nothing are counted apart. */
+export const scanClients = <R>(options: ProposalsOptions<R>, admission: Admission, pending: PendingProposals): ProposalsSink<R> => {
+  // With `forwards`, one batch is in flight at a time. The admission needs that also if Raft forwards nothing.
   const clients = proposals({ ...options, forwards: options.forwards ?? { maxCommands: Infinity, maxBytes: Infinity } })
   const ended = { declined: 0, threw: 0, overloaded: 0, repeated: 0, keyRefused: 0 }
 
   /** Raft does not see the commands that wait for the reducer, so their bytes are bounded here. */
-  const isFull = ({ length }: Uint8Array, { server }: Gate): boolean =>
+  const isFull = ({ length }: Uint8Array, { server }: Admission): boolean =>
     server !== null && leads(server) && length <= options.maxCommandBytes && pending.bytes + length > server.settings.maxUncommittedBytes
 
   const refuse = (command: Uint8Array): Proposal<R> => {
@@ -28,9 +28,9 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate, pending
   }
 
   return {
-    sink: gate.around(clients.sink),
+    sink: admission.around(clients.sink),
     propose: (command) => {
-      if (isFull(command, gate)) return refuse(command)
+      if (isFull(command, admission)) return refuse(command)
       const proposal = clients.propose(command)
       pending.count++
       pending.bytes += command.length

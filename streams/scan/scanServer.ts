@@ -4,7 +4,7 @@ import { stateIn } from '../../src/scan/snapshot.js'
 import { completeSafely } from '../base/rx/watcher.js'
 import type { DataOwner } from '../server/contract/foreignData.js'
 import { LeaderWork } from '../server/life/leaderWork.js'
-import { ServerStates } from '../server/life/milestones.js'
+import { ServerStates } from '../server/life/majorChanges.js'
 import { whenReplayed } from '../server/life/replayed.js'
 import type { RaftOptions } from '../server/options/options.js'
 import type { Raft } from '../server/contract/raftServer.js'
@@ -14,7 +14,7 @@ import { hasBounds } from '../sinks/snapshotPolicy.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { json } from '../wire/codec.js'
 import { presentState } from './fromNow.js'
-import { Gate } from './gate.js'
+import { Admission } from './admission.js'
 import { KeyedCalls } from './keyedCalls.js'
 import { keyMetricsOf } from '../server/machine/leaderKeys.js'
 import type { MachineOutcome } from './outcome.js'
@@ -36,12 +36,12 @@ export const createScanServer = <C, S, R>(
   const pending = new PendingProposals()
   const work = new LeaderWork()
   const scan = new RunningScan(config.code, config.scheduler, () => pending.count > 0, wiring.judge)
-  const gate = new Gate({ ...config, scan, hasWorked: work.hasWorked })
-  const keyedCalls = new KeyedCalls({ ...config, scan, termOfWork: work.termOfWork, server: () => gate.server })
-  const parts: ScanParts = { pending, work, scan, gate, keyedCalls }
+  const admission = new Admission({ ...config, scan, hasWorked: work.hasWorked })
+  const keyedCalls = new KeyedCalls({ ...config, scan, termOfWork: work.termOfWork, server: () => admission.server })
+  const parts: ScanParts = { pending, work, scan, keyedCalls }
   const { state$ = new ServerStates() } = wiring
   whenReplayed(state$).subscribe(() => scan.endReplay())
-  const raft = makeRaft(raftOptionsOf(options, config, parts), raftWiringOf({ ...wiring, state$ }, config, parts))
+  const raft = makeRaft(raftOptionsOf(options, config, parts, admission), raftWiringOf({ ...wiring, state$ }, config, parts, admission))
   connect(raft, config, parts)
   return { ...raft, ...scanMembers(raft, scan, config.scheduler) } as ScanServer<C, S, R, C, never>
 }
@@ -50,7 +50,6 @@ interface ScanParts {
   readonly pending: PendingProposals
   readonly work: LeaderWork
   readonly scan: RunningScan
-  readonly gate: Gate
   readonly keyedCalls: KeyedCalls
 }
 
@@ -60,9 +59,11 @@ const maxReplayMs = 5_000
 const raftOptionsOf = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
   { tuning, maxEntryBytes }: ScanConfig,
-  { scan, gate }: ScanParts,
+  { scan }: ScanParts,
+  admission: Admission,
 ): RaftOptions<C, MachineOutcome> => {
-  const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > tuning.maxLogBytes
+  const isReplayLong = (): boolean =>
+    scan.replayMs >= maxReplayMs || (admission.server?.log.bytes ?? 0) + maxEntryBytes > tuning.maxLogBytes
   return {
     ...options,
     codec: options.codec ?? json<C>(),
@@ -80,17 +81,18 @@ const maxApplyMsPerTurn = 8
 const raftWiringOf = (
   wiring: Wiring,
   { code, conditions, keyLimits, tuning }: ScanConfig,
-  { pending, work, scan, gate, keyedCalls }: ScanParts,
+  { pending, work, scan, keyedCalls }: ScanParts,
+  admission: Admission,
 ): Wiring => ({
   ...wiring,
   conditions,
   work,
   dataOwner,
-  protocols: gate.protocols,
-  electionWaiting: gate.electionWaiting,
+  protocols: admission.protocols,
+  electionWaiting: admission.electionWaiting,
   keyMetrics: () => keyMetricsOf(scan.keys, keyLimits),
   scan: {
-    proposals: (how) => scanClients({ ...how, retries: keyedCalls }, gate, pending),
+    proposals: (how) => scanClients({ ...how, retries: keyedCalls }, admission, pending),
     commandOf: (value, bytes) => withAdded(bytes, code.findAdded(value, bytes), tuning.maxCommandBytes),
     proposeOnce: keyedCalls.propose,
     changeOf: scan.changeOf,

@@ -1,5 +1,5 @@
 import { type Checked, type Code, InvalidState } from '../../src/scan/code.js'
-import { excerptOf } from '../../src/scan/excerpt.js'
+import { partialStateOf } from '../../src/scan/partialState.js'
 import { jsonIn } from '../../src/scan/fields.js'
 import { freezeState } from '../../src/scan/freezing.js'
 import { bytesOf } from '../../src/scan/replica.js'
@@ -13,7 +13,7 @@ type StateCodec<S> = Pick<Code<S>, 'encode' | 'decode' | 'layout'>
 
 /** Passes the state after a command through its codec, which sees only the changed rows. Throws `InvalidState`. */
 export const writeChange = <S>(codec: StateCodec<S>, before: Checked<S>, next: S): Checked<S> => {
-  const { value, graft } = excerptOf(codec.layout, next, before.state)
+  const { value, graft } = partialStateOf(codec.layout, next, before.state)
   try {
     const written = write(codec, value as S, before.carries)
     const state = freezeState(graft(written.state, before.state) as S, before.state)

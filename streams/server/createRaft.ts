@@ -9,7 +9,7 @@ import { plainOwner } from './machine/plainOwner.js'
 import type { Raft } from './contract/raftServer.js'
 import type { IfScan, InputOf, ScanRaftOptions, ScanServer, ScanServerFactory, ScanTestWiring } from './scanRaft.js'
 import { serverOf } from './serverOf.js'
-import { withStandIn } from './machine/standIn.js'
+import { withPlainVoter } from './machine/plainVoter.js'
 import { inMemory, inMemoryOrOnDisk } from './options/stateLocation.js'
 import { consoleOf } from './life/warnings.js'
 import type { Wiring } from './contract/wiring.js'
@@ -80,7 +80,7 @@ const hasScanMachine = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>)
 const createPlainServer = <C, R>(options: RaftOptions<C, R>, wiring: Wiring): Raft<C, R> =>
   serverOf(
     options,
-    wiring.dataOwner === undefined ? withStandIn(wiring, plainOwner(options), wiring.warn ?? consoleOf(options.id)) : wiring,
+    wiring.dataOwner === undefined ? withPlainVoter(wiring, plainOwner(options), wiring.warn ?? consoleOf(options.id)) : wiring,
     {
       locateState: inMemoryOrOnDisk,
       statesForUsers: options.step === undefined ? throughImmer : identity,

@@ -49,7 +49,7 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
   }
   const readIndex = (): Observable<ReadEnding<LogIndex>> => calls.readIndex().progress$
   const log = { state$, lifecycle, scheduler, scan, readState, readIndex, givenIndex: machine.givenIndex, decode }
-  const role$ = replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag)))
+  const role$ = replaying(state$.major$.pipe(changesOf(({ role }) => role._tag)))
   return {
     state$: new StatesObservable(states.state$.pipe(inOrder()), { scheduler }),
     role$,
@@ -59,10 +59,10 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
       whenCurrent({ state$, inspect$: observed.inspect$, hasApplied: scan?.hasApplied }),
       scheduler,
     ),
-    leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
+    leader$: replaying(state$.major$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(
-      state$.milestone$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
+      state$.major$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: applyCh(log, { ...machine, refused$ }, warn),
     changes: (how) => changes(log, how),

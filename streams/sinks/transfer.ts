@@ -49,7 +49,7 @@ interface InFlight {
   readonly to: NodeId
   readonly transfer: LeadershipTransfer
   /** Set when this server no longer leads. It bounds the wait to hear of a leader. */
-  patience: Subscription | null
+  timeout: Subscription | null
 }
 
 class Operators {
@@ -91,7 +91,7 @@ class Operators {
     switch (effect._tag) {
       case 'TransferStarted':
         if (asked === undefined) return
-        this.#inFlight.set(request, { to: effect.to, transfer: asked, patience: null })
+        this.#inFlight.set(request, { to: effect.to, transfer: asked, timeout: null })
         asked.tell({ _tag: 'Started', to: effect.to })
         return this.#states.follow(this.#state$)
       case 'TransferRefused':
@@ -108,10 +108,10 @@ class Operators {
   #look(request: RequestId, inFlight: InFlight, now: Server): void {
     const { scheduler, newLeaderWithinMs } = this.options
     const { role, currentTerm } = now
-    if (role._tag === 'Leader' && inFlight.patience === null) return
+    if (role._tag === 'Leader' && inFlight.timeout === null) return
     const leader = leaderOf(now)
     if (leader !== null) this.#end(request, { _tag: leader === inFlight.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
-    else inFlight.patience ??= scheduler.schedule(() => this.#end(request, unknown), newLeaderWithinMs + slackOfCall(now))
+    else inFlight.timeout ??= scheduler.schedule(() => this.#end(request, unknown), newLeaderWithinMs + slackOfCall(now))
   }
 
   #end(request: RequestId, event: TransferProgress): void {
@@ -119,7 +119,7 @@ class Operators {
     if (ended === undefined) return
     this.#inFlight.delete(request)
     if (this.#inFlight.size === 0) this.#states.leave()
-    ended.patience?.unsubscribe()
+    ended.timeout?.unsubscribe()
     ended.transfer.tell(event)
   }
 

@@ -5,7 +5,7 @@ import { checkNames, namesIn } from '../../src/options/names.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
 import { transcribe } from './search/transcribe.js'
-import { silencesOf } from './search/site.js'
+import { silencesOf } from './search/host.js'
 import { checkSettings } from './cluster.js'
 
 export type { SearchBounds } from './search/bounds.js'

@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { readPeer } from '../../cli/config/peer.js'
 import { fromText } from '../../cli/config/settings.js'
-import { tunedReplica } from '../../streams/replica/options.js'
+import { resolvedReplica } from '../../streams/replica/options.js'
 
 const clean = ['n1=10.0.0.1:7501/7401', 'n2=[fd00::2]:7501/7401', 'n3=n3.example:7501/7401']
-const tuned = (peers: string, more = {}) => tunedReplica({ id: 'n1', data: 'data', secret: 'x'.repeat(32), peers, ...more })
+const resolved = (peers: string, more = {}) => resolvedReplica({ id: 'n1', data: 'data', secret: 'x'.repeat(32), peers, ...more })
 const ofCommand = (text: string) => either.traverseArray(readPeer)(fromText('peers', text) as string[])
 
 describe('the command and the library read peers alike', () => {
@@ -18,7 +18,7 @@ describe('the command and the library read peers alike', () => {
   ])('%j', (text) => {
     expect(ofCommand(text)).toEqual(either.right([expect.anything(), expect.anything(), expect.anything()]))
     expect(ofCommand(text)).toEqual(ofCommand(clean.join()))
-    expect(Object.fromEntries(tuned(text).peers)).toEqual({
+    expect(Object.fromEntries(resolved(text).peers)).toEqual({
       n1: { host: '10.0.0.1', port: 7501 },
       n2: { host: 'fd00::2', port: 7501 },
       n3: { host: 'n3.example', port: 7501 },
@@ -38,7 +38,7 @@ describe('the command and the library read peers alike', () => {
     [`"${clean[0]}"`, 'without quotes'],
   ])('and name the mistake in %j', (text, cause) => {
     expect(ofCommand(text)).toEqual(either.left(expect.stringContaining(cause)))
-    expect(() => tuned(text)).toThrow(cause)
+    expect(() => resolved(text)).toThrow(cause)
   })
 })
 
@@ -47,14 +47,14 @@ describe('a replica', () => {
     ['n1=10.0.0.1,n2=10.0.0.2,n3=10.0.0.3', '0.0.0.0'],
     ['n1.example,n2.example,n3.example', '::'],
     ['n1=127.0.0.1:1,n2=127.0.0.1:2,n3=127.0.0.1:3', '127.0.0.1'],
-  ])('among %s listens on %s', (peers, host) => expect(tuned(peers).listen?.host).toBe(host))
+  ])('among %s listens on %s', (peers, host) => expect(resolved(peers).listen?.host).toBe(host))
 
   it.each(['0.0.0.0:7501', '[::]:7501', '[0:0:0:0:0:0:0:0]', { host: '0.0.0.0', port: 7501 }])('refuses the address %j', (address) =>
-    expect(() => tuned(clean.join(), { address })).toThrow('belongs in `listen`'),
+    expect(() => resolved(clean.join(), { address })).toThrow('belongs in `listen`'),
   )
 
   it('refuses 0.0.0.0 among founders on other machines, and takes it for the only one', () => {
-    expect(() => tuned('n1=0.0.0.0,n2=10.0.0.2,n3=10.0.0.3')).toThrow('belongs in `listen`')
-    expect(tuned('n1=0.0.0.0', { address: '0.0.0.0' }).listen?.host).toBe('0.0.0.0')
+    expect(() => resolved('n1=0.0.0.0,n2=10.0.0.2,n3=10.0.0.3')).toThrow('belongs in `listen`')
+    expect(resolved('n1=0.0.0.0', { address: '0.0.0.0' }).listen?.host).toBe('0.0.0.0')
   })
 })

@@ -4,9 +4,9 @@ import { WebSocket } from 'ws'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
 import { defaultTuning } from '../../streams/server/options/options.js'
 import { defaultSnapshots } from '../../streams/sinks/snapshotPolicy.js'
-import { tunedServeStore } from '../../streams/products/store/serve/options.js'
-import { tunedStore } from '../../streams/products/store/options.js'
-import { tunedConnect } from '../../streams/products/store/page/options.js'
+import { resolvedServeStore } from '../../streams/products/store/serve/options.js'
+import { resolvedStore } from '../../streams/products/store/options.js'
+import { resolvedConnect } from '../../streams/products/store/page/options.js'
 import { defaults as simulationDefaults } from '../../streams/products/store/simulate/options.js'
 import { defaultsIn, numbersIn } from './defaults.js'
 import { defaultStateLimit } from '../../streams/products/store/log/warnings.js'
@@ -38,12 +38,12 @@ describe('the references of the store', () => {
   const section = (page: string, heading: string): string => read(`docs/${page}.md`).split(`# ${heading}\n`)[1]!.split('\n#')[0]!
 
   it('have every option and limit of stores and pages with its default, and all limits in one table', () => {
-    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(tunedServeStore({ port: 0, authenticate: () => true }))
-    const { maxPending, connectTimeoutMs } = tunedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
+    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(resolvedServeStore({ port: 0, authenticate: () => true }))
+    const { maxPending, connectTimeoutMs } = resolvedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
     expect(defaultsIn(section('pages-reference', 'Options of `serveStore`'))).toEqual({ heartbeatMs, reauthenticateMs })
     expect(defaultsIn(section('pages-reference', 'Options of `connectStore`'))).toEqual({ connectTimeoutMs })
 
-    const store = tunedStore({ slices: {} } as never)
+    const store = resolvedStore({ slices: {} } as never)
     const { sessionTtlMs, hashCheckMs, drainMs } = store
     expect(defaultsIn(section('store-reference', 'Options of a store'))).toMatchObject({ sessionTtlMs, hashCheckMs, drainMs })
 

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { amount, count, tool } from '../../bench/tool.js'
-import { tunedOptions } from '../../streams/products/store/simulate/checkOptions.js'
+import { resolvedOptions } from '../../streams/products/store/simulate/checkOptions.js'
 import { SimulationError } from '../../streams/products/store/simulate/result.js'
 import { runOnce } from '../../streams/products/store/simulate/run.js'
 import { simulateStore } from '../../streams/products/store/simulate/simulateStore.js'
@@ -42,7 +42,7 @@ while (total.seeds < seeds && performance.now() < minutes * 60_000) {
     seed,
   ) as never
   try {
-    const { result, failure } = await runOnce(seed, app, tunedOptions(options))
+    const { result, failure } = await runOnce(seed, app, resolvedOptions(options))
     // Only some seeds are repeated, so that more are tried.
     if (failure !== null || seed % 20 === 0) await simulateStore(seed, app, { ...options, maxShrinkRuns: explain ? 30 : 0 })
     if (failure !== null) throw new Error(`Seed ${seed} has failed only once: ${failure.message}`)

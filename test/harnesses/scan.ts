@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util'
 import { buildOf } from './upgrade/builds.js'
 import type { Library } from '../scan/cluster.js'
 import { runCodecOracle } from '../scan/codecOracle.js'
-import { runExcerptOracle } from '../scan/excerptOracle.js'
+import { runPartialStateOracle } from '../scan/partialStateOracle.js'
 import { runKeyOutage } from '../scan/keyOutage.js'
 import { runModel } from '../scan/model.js'
 import { runReducerOracle } from '../scan/reducerOracle.js'
@@ -39,12 +39,12 @@ const model = (seed: number, build?: Library) => runModel(seed, former, build)
 const runOracle = {
   model,
   codecs: runCodecOracle,
-  excerpts: runExcerptOracle,
+  partial: runPartialStateOracle,
   keys: runKeyOutage,
   reducers: runReducerOracle,
   schemas: runSchemaDeployments,
 }[values.oracle]
-if (runOracle === undefined) throw new Error('--oracle must be model, codecs, excerpts, keys, reducers or schemas.')
+if (runOracle === undefined) throw new Error('--oracle must be model, codecs, partial, keys, reducers or schemas.')
 const first = Number(values['first-seed'])
 const until = Date.now() + Number(values.minutes) * 60_000
 let seed = first

@@ -4,10 +4,10 @@ import { key, withPrefix } from '../../src/products/service/key.js'
 import { defaultLimits, limitsFrom } from '../../src/products/kv/limits.js'
 import { revision } from '../../src/products/kv/ids.js'
 import { emptyStore } from '../../src/products/kv/store.js'
-import { type KvEtcdOptions, tunedEtcd } from '../../streams/products/kv/etcd/options.js'
+import { type KvEtcdOptions, resolvedEtcd } from '../../streams/products/kv/etcd/options.js'
 import type { Client } from '../../streams/products/kv/client/client.js'
 import { createClient } from '../../streams/products/kv/client/createClient.js'
-import { type KvHttpOptions, tunedHttp } from '../../streams/products/kv/rest/options.js'
+import { type KvHttpOptions, resolvedHttp } from '../../streams/products/kv/rest/options.js'
 import { httpTransport } from '../../streams/products/kv/client/http/httpTransport.js'
 import { memoryTransport } from '../../streams/products/kv/memoryTransport.js'
 import { createKvServer, type KvServerOptions } from '../../streams/products/kv/server/kvServer.js'
@@ -24,9 +24,9 @@ const network = memoryNetwork()
 const server = createKvServer({ id: 'n1', network: network.join('n1'), storage: memoryStorage(['n1']) })
 const random = (): number => 0
 
-const { scheduler, server: _, ...httpDefaults } = tunedHttp({ server, port: 0 })
+const { scheduler, server: _, ...httpDefaults } = resolvedHttp({ server, port: 0 })
 
-const { scheduler: _scheduler, server: _server, ...etcdDefaults } = tunedEtcd({ server, port: 0 })
+const { scheduler: _scheduler, server: _server, ...etcdDefaults } = resolvedEtcd({ server, port: 0 })
 
 /** A key/value server decides itself who forwards, and knows the version of its commands. */
 const { forwardProposals: _forwards, stateMachineVersion: _version, ...kvTuning } = defaultTuning
@@ -65,7 +65,7 @@ const tables = [
   }),
   rowsOf<KvHttpOptions>({
     name: 'kvHttp',
-    build: tunedHttp,
+    build: resolvedHttp,
     works: { ...httpDefaults, scheduler, server, steps: './steps', cluster: 'shop' },
     required: ['server', 'port'],
     nullable: ['tls', 'users', 'steps', 'groups'],
@@ -80,7 +80,7 @@ const tables = [
   }),
   rowsOf<KvEtcdOptions>({
     name: 'kvEtcd',
-    build: tunedEtcd,
+    build: resolvedEtcd,
     works: { ...etcdDefaults, scheduler, server },
     required: ['server', 'port'],
     nullable: ['tls', 'users'],

@@ -7,8 +7,8 @@ import { createRaft, memoryNetwork, memoryStorage, scanMachine, VirtualScheduler
 import { createClient, createKvServer, kvStateMachine, memoryTransport } from '../../streams/kv.js'
 import { openRaft, openStore } from '../../streams/node.js'
 import { type App, connectStore, createStore, reducer, remoteQueries } from '../../streams/store.js'
-import { tunedConnect } from '../../streams/products/store/page/options.js'
-import { tunedServeStore } from '../../streams/products/store/serve/options.js'
+import { resolvedConnect } from '../../streams/products/store/page/options.js'
+import { resolvedServeStore } from '../../streams/products/store/serve/options.js'
 import { pureStore, simulateStore } from '../../streams/testing.js'
 import { counter } from '../products/store/cluster.js'
 
@@ -37,8 +37,8 @@ const at = {
   createKvServer: (options: object) => createKvServer({ ...parts(), ...options }),
   openRaft: (options: object) => openRaft({ ...place, ...options }),
   openStore: (options: object) => openStore({ ...place, slices, ...options }),
-  serveStore: (options: object) => tunedServeStore({ port: 0, authenticate: () => true, ...options }),
-  connectStore: (options: object) => tunedConnect({ url: 'ws://localhost', slices, webSocket: Object as never, ...options }),
+  serveStore: (options: object) => resolvedServeStore({ port: 0, authenticate: () => true, ...options }),
+  connectStore: (options: object) => resolvedConnect({ url: 'ws://localhost', slices, webSocket: Object as never, ...options }),
   simulateStore: (options: object) => simulateStore(1, () => ({ slices, ...options })),
   reducer: (options: object) => reducer(t.void, () => undefined, options),
   propose: (options: object) => createRaft(parts()).propose(Uint8Array.of(1), options),
@@ -123,7 +123,7 @@ describe('these pass', () => {
         return 'not an option'
       }
     }
-    expect(tunedServeStore(new Options()).authenticate(null)).toBe(false)
+    expect(resolvedServeStore(new Options()).authenticate(null)).toBe(false)
   })
 
   it('what a key/value server gives to its state', () => expect(at.createKvServer({ state: kvStateMachine }).id).toBe('n1'))

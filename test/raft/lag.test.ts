@@ -23,7 +23,7 @@ describe('a lag', () => {
     expect(after(server, lag(0))).toEqual(calm)
   })
 
-  it('keeps a leader in office for six lags more', () => {
+  it('lets a leader keep the lead for six lags more', () => {
     const lagging = after(leader({ settings: { checkQuorum: true } }), lag(100))
     const roleAt = (at: number) => step(lagging, heartbeatDue(lagging.counters.heartbeat), at).server.role._tag
     expect([roleAt(1_200), roleAt(1_201)]).toEqual(['Leader', 'Follower'])

@@ -11,7 +11,7 @@ const findingAfter = (...samples: Sample[]) => samples.reduce(stepOverload, noOv
 describe('an overload', () => {
   it('begins after eight seconds, and advises what is served in half of the time of a caller', () => {
     expect(findingAfter(...times(3, calm), ...times(7, excess))).toBeNull()
-    expect(findingAfter(...times(3, calm), ...times(8, excess))).toEqual({ patienceMs: 2_000, advised: 100 })
+    expect(findingAfter(...times(3, calm), ...times(8, excess))).toEqual({ giveUpMs: 2_000, advised: 100 })
   })
 
   it.each([{ isSlowed: true }, { waitedMs: 20_000 }])('advises no limit if a command alone may be too slow: %j', (other) => {
@@ -20,12 +20,12 @@ describe('an overload', () => {
 
   it('is found anew, with its advice, once the replica is no longer slowed', () => {
     const slowed = times(20, { ...excess, served: 10, isSlowed: true })
-    expect(findingAfter(...slowed, ...times(9, excess))).toEqual({ patienceMs: 2_000, advised: 100 })
+    expect(findingAfter(...slowed, ...times(9, excess))).toEqual({ giveUpMs: 2_000, advised: 100 })
   })
 
   it.each([6, 11, 25])('is found if a batch is answered only every %d seconds', (seconds) => {
     const batch = [...times(seconds - 1, { ...excess, served: 0 }), { ...excess, served: 20 * seconds }]
-    expect(findingAfter(calm, ...batch, ...batch, ...batch)).toEqual({ patienceMs: 2_000, advised: expect.closeTo(20, -1.4) })
+    expect(findingAfter(calm, ...batch, ...batch, ...batch)).toEqual({ giveUpMs: 2_000, advised: expect.closeTo(20, -1.4) })
   })
 
   it('ends eight seconds after its cause', () => {

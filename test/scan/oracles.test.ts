@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { runCodecOracle } from './codecOracle.js'
-import { runExcerptOracle } from './excerptOracle.js'
+import { runPartialStateOracle } from './partialStateOracle.js'
 import { runKeyOutage } from './keyOutage.js'
 import { runReducerOracle } from './reducerOracle.js'
 import { runSchemaDeployments } from './schemaDeployments.js'
@@ -12,7 +12,7 @@ it.each(upTo(12))('no server ever lacks an acknowledged field, whatever codecs a
 })
 
 it.each(upTo(60))('a codec that sees only the changed rows gives the same outcomes and states (seed %d)', (seed) => {
-  expect(runExcerptOracle(seed)).toEqual([])
+  expect(runPartialStateOracle(seed)).toEqual([])
 })
 
 it.each(upTo(20))('a short outage of a key erases no field, and writes go on (seed %d)', (seed) => {

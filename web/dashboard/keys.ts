@@ -38,12 +38,12 @@ export const cursorAfter = ({ prefix }: Cursor, { kvs, more }: Page): Cursor | n
 
 const againMs = 1_000
 /** A server that is cut off closes no connection. */
-const patienceMs = 30_000
+const timeoutMs = 30_000
 
 /** A page of keys, or a sentence that says why there is none. */
 const readKeys = async (cursor: Cursor, authorization: HeadersInit, leaving: AbortSignal): Promise<Page | string> => {
   try {
-    const signal = AbortSignal.any([leaving, AbortSignal.timeout(patienceMs)])
+    const signal = AbortSignal.any([leaving, AbortSignal.timeout(timeoutMs)])
     const response = await fetch(addressOf(cursor), { headers: authorization, cache: 'no-store', signal })
     return response.ok ? ((await response.json()) as Page) : await messageOf(response)
   } catch {

@@ -15,7 +15,7 @@ import { authorization } from './token.js'
 /* The page polls, because a browser has only six connections to a server, and a stream would hold one for each tab. */
 
 const pollMs = 1_000
-const patienceMs = 10_000
+const timeoutMs = 10_000
 /** The command answers from its memory, so its silence shows soon. */
 const overviewMs = 6_000
 const maxEventLength = 32 << 20
@@ -49,7 +49,7 @@ const request = <A>(route: string, query: Query, read: (response: Response, emit
     return () => leaving.abort()
   })
 
-const get = <A>(route: string, query: Query, withinMs = patienceMs): Observable<A | Refusal> =>
+const get = <A>(route: string, query: Query, withinMs = timeoutMs): Observable<A | Refusal> =>
   request<A>(route, query, async (response, emit) => emit((await response.json()) as A)).pipe(
     timeout(withinMs),
     catchError((error: unknown) => of(refusalOf(error))),
@@ -88,7 +88,7 @@ export const commandsWith = (filter: string): Observable<FeedPage> =>
 
 /** A read may try several replicas in turn, and is repeated while none answers or no leader confirms it. */
 export const partAt = (path: Path, range: Query = {}): Observable<Part | Refusal> =>
-  get<Part>('state', { path: JSON.stringify(path), ...range }, 6 * patienceMs).pipe(
+  get<Part>('state', { path: JSON.stringify(path), ...range }, 6 * timeoutMs).pipe(
     repeat({ delay: 2 * pollMs }),
     takeWhile((answer) => (answer instanceof Refusal ? [0, 429, 503].includes(answer.status) : answer.isStale), true),
   )

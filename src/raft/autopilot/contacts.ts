@@ -18,16 +18,16 @@ export interface WatchedFollower {
 }
 
 /** A member answers, and stores a committed entry, within this many election timeouts. A lag stretches each. */
-const timeoutsOfPatience = 2
+const timeoutsToWait = 2
 
-export const hasLostPatience = (since: number, moment: Moment): boolean =>
-  isOverdue(since, timeoutsOfPatience * moment.server.settings.electionTimeoutMs.max, moment, timeoutsOfPatience)
+export const hasTimedOut = (since: number, moment: Moment): boolean =>
+  isOverdue(since, timeoutsToWait * moment.server.settings.electionTimeoutMs.max, moment, timeoutsToWait)
 
 const followersOf = (server: Server): ReadonlyArray<Progress> => (leads(server) ? server.role.followers : [])
 
 /** The followers that have answered this leader, and lately. */
 export const answering = (server: Server, now: number): ReadonlyArray<Progress> =>
-  followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && !hasLostPatience(heardAt, { server, now }))
+  followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && !hasTimedOut(heardAt, { server, now }))
 
 /** The followers that answer now. `before` is the result of the last call. */
 export const watch = (before: ReadonlyArray<WatchedFollower>, server: Server, now: number): ReadonlyArray<WatchedFollower> =>
@@ -43,9 +43,8 @@ export const contactsOf = (watched: ReadonlyArray<WatchedFollower>, server: Serv
     const known = watched.find(({ id }) => id === follower.id)
     return {
       id: follower.id,
-      silentMs: Math.max(0, now - follower.heardAt - timeoutsOfPatience * slackOfCall(server)),
+      silentMs: Math.max(0, now - follower.heardAt - timeoutsToWait * slackOfCall(server)),
       answeringMs: known === undefined ? null : now - known.since,
-      isCaughtUp:
-        known !== undefined && !hasLostPatience(known.due.at, { server, now }) && isCaughtUp(follower, server.log, server.settings),
+      isCaughtUp: known !== undefined && !hasTimedOut(known.due.at, { server, now }) && isCaughtUp(follower, server.log, server.settings),
     }
   })

@@ -35,12 +35,12 @@ export const statusOfMember = (state: AutopilotState, id: string | null): Status
 
 export const statusOfLeader = (state: AutopilotState): Status | undefined => statusOfMember(state, leaderOf(state.server))
 
-const isSettled = (state: AutopilotState): boolean => isMember(state, selfOf(state)) && hearsLeader(state.server, state.now)
+const isJoined = (state: AutopilotState): boolean => isMember(state, selfOf(state)) && hearsLeader(state.server, state.now)
 
 /** True if a status asks for no decision: all is well here, and it is that of a member at its known address. */
 export const isRoutine = (state: AutopilotState, other: Status): boolean => {
   const known = addressOf(state, other)
-  return isSettled(state) && isMember(state, other) && known !== undefined && isSameAddress(known, other.address)
+  return isJoined(state) && isMember(state, other) && known !== undefined && isSameAddress(known, other.address)
 }
 
 /**
@@ -64,7 +64,7 @@ export const route: Rule = (state) => {
  * Sends the probes that are due, at most one at a time to each address. Forgets the addresses that it does not need.
  */
 export const probe: Rule = (before) => {
-  const state = isSettled(before) ? { ...before, settledAt: before.now } : before
+  const state = isJoined(before) ? { ...before, joinedAt: before.now } : before
   const dueAt = probeDueAt(state)
   const wanted = targetsOf(state).map(
     (address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null, failures: 0 },
@@ -82,15 +82,15 @@ const targetsOf = (state: AutopilotState): ReadonlyArray<Address> => {
     ...[...settings.peers].flatMap(([id, address]) => (id === server.id ? [] : address)),
     ...membersOf(server.log.configuration).flatMap((member) => (member.id === server.id ? [] : (addressOf(state, member) ?? []))),
     // A replica that is not a member yet must find the leader, and one without a leader the others.
-    ...(isSettled(state) ? [] : heardWithin(state, keptMs).flatMap(({ address, referrals }) => [address, ...referrals])),
+    ...(isJoined(state) ? [] : heardWithin(state, keptMs).flatMap(({ address, referrals }) => [address, ...referrals])),
   ]
   return [...new Map(all.map((address) => [addressText(address), address])).values()].slice(0, maxKnown)
 }
 
 /** The time of the next probe after that one. */
 export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => {
-  if (!isSettled(state))
-    return ({ askedAt }) => askedAt + (hasElapsed(state.settledAt, eagerForMs, state.now) ? probeMs.patient : probeMs.eager)
+  if (!isJoined(state))
+    return ({ askedAt }) => askedAt + (hasElapsed(state.joinedAt, eagerForMs, state.now) ? probeMs.patient : probeMs.eager)
   const leader = statusOfLeader(state)?.address
   const awaitsWord = state.phase._tag === 'Following' && state.phase.vote._tag === 'Awaited'
   const leaderMs = awaitsWord ? probeMs.eager : probeMs.leader

@@ -3,7 +3,7 @@ import type { Member } from '../state/configuration.js'
 import { startsUpTo } from '../state/log.js'
 import { leads } from '../state/server.js'
 import { hasElapsed } from '../waits.js'
-import { contactsOf, hasLostPatience } from './contacts.js'
+import { contactsOf, hasTimedOut } from './contacts.js'
 import { heardInCluster, unreachedVoters } from './discovery.js'
 import { prospectOf, speaksFor } from './healing.js'
 import { committedMembers } from './readiness.js'
@@ -36,7 +36,7 @@ const prospectsAt = (state: AutopilotState, self: Status): Status['prospects'] =
   const lately = heardInCluster(state, staysReadyMs)
   const isHeard = (learner: Member): boolean => lately.some((status) => speaksFor(status, learner))
   // A learner that this leader has not heard may still be ready, by the word of the last one.
-  const hasWaited = hasLostPatience(phase.since, state) && hasElapsed(phase.since, staysReadyMs, now)
+  const hasWaited = hasTimedOut(phase.since, state) && hasElapsed(phase.since, staysReadyMs, now)
   const isInformed = hasWaited || configuration.learners.every(isHeard)
   if (!isInformed) return []
   // Raft's messages keep a learner ready, also while its statuses are lost.

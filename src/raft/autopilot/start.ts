@@ -60,7 +60,7 @@ export const initialState = ({ settings, record, startedWithMembers }: Kept, sam
   addresses: {},
   probes: [],
   marks: [],
-  settledAt: sample.now,
+  joinedAt: sample.now,
   read: { _tag: 'Idle', until: sample.now },
   pace: slow,
   wakeAt: Infinity,

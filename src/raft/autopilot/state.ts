@@ -101,7 +101,7 @@ export interface AutopilotState extends Sample {
   /** The recent past of its log, oldest first. */
   readonly marks: ReadonlyArray<Mark>
   /** The last time at which it was a member and heard a leader. */
-  readonly settledAt: number
+  readonly joinedAt: number
   readonly read: Attempt<{ readonly askedAt: number }>
   readonly pace: Pace
   /** The time of the next `TimerFired`. */

@@ -63,13 +63,13 @@ const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
   return [self, ...followers.map(judge)].filter(votes)
 }
 
-const isInOffice = ({ server, now }: AutopilotState): boolean => leads(server) && hearsLeader(server, now)
+const isActiveLeader = ({ server, now }: AutopilotState): boolean => leads(server) && hearsLeader(server, now)
 
 /**
  * The number of further voters that may fail, whichever they are. Null unless this server leads and hears a majority.
  */
 export const toleranceAt = (state: AutopilotState): number | null => {
-  if (!isInOffice(state)) return null
+  if (!isActiveLeader(state)) return null
   const counted = connectedAmong(votersAt(state).filter(({ stores, isStalled }) => stores && !isStalled))
   const spareVotes = failureTolerance(voterSets(state.server.log.configuration), (id) => counted.some((voter) => voter.id === id))
   const spareLeaders = counted.filter(({ rank }) => rank < ranks.yielding).length - 1
@@ -105,7 +105,7 @@ const behindOwnLink = ({ server }: AutopilotState, voters: ReadonlyArray<Voter>)
 
 /** Null if commands commit under this leader, or if this server does not lead. */
 export const whyNoCommits = (state: AutopilotState): string | null => {
-  if (!isInOffice(state)) return null
+  if (!isActiveLeader(state)) return null
   const { server, phase, now } = state
   const { id, log, settings } = server
   if (!ownMeaning(state).reduces) return `No command commits, because the leader ${id} may run no reducer. Mend ${id}, or another voter.`
@@ -121,7 +121,7 @@ export const whyNoCommits = (state: AutopilotState): string | null => {
 
 /** The conditions that only the leader can see. A follower that reports its disk has a better sentence itself. */
 export const followerConditions = (state: AutopilotState): ReadonlyArray<Condition> => {
-  if (!isInOffice(state)) return []
+  if (!isActiveLeader(state)) return []
   const voters = votersAt(state)
   const starved = behindOwnLink(state, voters)
   const stalled = voters.filter(({ id, stores, isStalled }) => stores && isStalled && !starved.includes(id)).map(({ id }) => id)

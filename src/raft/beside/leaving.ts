@@ -7,18 +7,18 @@ import { timeoutsOf } from '../lag.js'
 import type { Notice } from '../notices.js'
 import { voterSets } from '../state/configuration.js'
 import { leads, type Server } from '../state/server.js'
-import { areFollowersSettled } from '../successors.js'
+import { areFollowersDrained } from '../successors.js'
 import { isOverdue, type Moment } from '../waits.js'
 import { type PureProtocol, type Tell, tell } from './protocol.js'
 
 /*
  * A follower forwards proposals without a session, so it cannot repeat them at the next leader. A leader that plans to
- * leave therefore *settles* first: it tells the followers to hold their proposals (holding.ts), and waits for those in
+ * leave therefore *drains* first: it tells the followers to hold their proposals (holding.ts), and waits for those in
  * flight, for at most an election timeout. So it leaves at a moment that hides no outcome.
  *
  *   asked      --a-a-a-a--------     a purpose asks until it may proceed
  *   forwarded  ppp-p--------pp--     the hold ends with the term, or when a transfer has failed
- *   phase      --S-----A---|----     S: Settling, A: Acting
+ *   phase      --D-----A---|----     D: Draining, A: Acting
  */
 
 /** Why a leader leaves. Each request is an object of its own, by which the step knows it again. */
@@ -30,12 +30,12 @@ export type Purpose =
 
 export type LeavingState =
   | { readonly _tag: 'Staying' }
-  | Settling
+  | Draining
   /** Raft has the request. */
   | { readonly _tag: 'Acting'; readonly term: Term; readonly purpose: Purpose }
 
-interface Settling {
-  readonly _tag: 'Settling'
+interface Draining {
+  readonly _tag: 'Draining'
   readonly term: Term
   readonly purpose: Purpose
   readonly since: number
@@ -45,7 +45,7 @@ interface Settling {
   readonly awaited: { readonly commitIndex: LogIndex; readonly after: MessageSeq }
 }
 
-/** `Asked` gets an `Answer`. A purpose may be `Begun` without one, as in a test whose time stands still. */
+/** `Asked` gets a `LeavingAnswer`. A purpose may be `Begun` without one, as in a test whose time stands still. */
 export interface LeavingEvent {
   readonly _tag: 'Asked' | 'Begun' | 'TransferEnded'
   readonly purpose: Purpose
@@ -59,7 +59,7 @@ const staying: LeavingState = { _tag: 'Staying' }
 const wait: LeavingAnswer = { _tag: 'Wait' }
 export const proceed: LeavingAnswer = { _tag: 'Proceed' }
 
-/** Settling and handing over take an election timeout each, and Raft notices the end of the second at a heartbeat. */
+/** Draining and handing over take an election timeout each, and Raft notices the end of the second at a heartbeat. */
 const timeoutsOfPause = 3
 
 const stepLeaving = (state: LeavingState, { _tag, purpose }: LeavingEvent, moment: Moment): LeavingTransition => {
@@ -67,7 +67,7 @@ const stepLeaving = (state: LeavingState, { _tag, purpose }: LeavingEvent, momen
   const present = inThisLead(state, moment.server)
   switch (_tag) {
     case 'Asked':
-      return isOwn && present._tag === 'Settling' ? settle(present, moment) : admit(state, purpose, moment)
+      return isOwn && present._tag === 'Draining' ? drain(present, moment) : admit(state, purpose, moment)
     case 'Begun':
       return [isOwn ? { _tag: 'Acting', term: state.term, purpose } : state, []]
     case 'TransferEnded':
@@ -106,19 +106,19 @@ const leavesForGood = (purpose: Purpose, { server, now }: Moment): boolean => {
 const begin = (purpose: Purpose, target: NodeId | null, moment: Moment): LeavingTransition => {
   const { server, now } = moment
   const notice: Notice = target === null ? { _tag: 'LeaderClosing' } : { _tag: 'Pause', ms: timeoutsOfPause * timeoutsOf(server).max }
-  const settling: Settling = { _tag: 'Settling', term: server.currentTerm, purpose, since: now, target, awaited: awaitedAt(server) }
-  const [next, answers] = settle(settling, moment)
+  const draining: Draining = { _tag: 'Draining', term: server.currentTerm, purpose, since: now, target, awaited: awaitedAt(server) }
+  const [next, answers] = drain(draining, moment)
   return [next, [...tellFollowers(server, notice), ...answers]]
 }
 
-const awaitedAt = ({ commitIndex, counters }: Server): Settling['awaited'] => ({ commitIndex, after: counters.messages })
+const awaitedAt = ({ commitIndex, counters }: Server): Draining['awaited'] => ({ commitIndex, after: counters.messages })
 
-const settle = (state: Settling, moment: Moment): LeavingTransition => {
+const drain = (state: Draining, moment: Moment): LeavingTransition => {
   const { server } = moment
   const { commitIndex, log, settings } = server
   const awaited = state.awaited.commitIndex === commitIndex ? state.awaited : awaitedAt(server)
-  const isSettled = commitIndex === log.lastIndex && (!settings.forwardProposals || areFollowersSettled(server, awaited.after))
-  return [{ ...state, awaited }, [isSettled || isOverdue(state.since, settings.electionTimeoutMs.max, moment) ? proceed : wait]]
+  const isDrained = commitIndex === log.lastIndex && (!settings.forwardProposals || areFollowersDrained(server, awaited.after))
+  return [{ ...state, awaited }, [isDrained || isOverdue(state.since, settings.electionTimeoutMs.max, moment) ? proceed : wait]]
 }
 
 const tellFollowers = (server: Server, notice: Notice): ReadonlyArray<Tell> =>

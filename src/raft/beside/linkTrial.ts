@@ -5,12 +5,12 @@ import type { Notice } from '../notices.js'
 import type { Server } from '../state/server.js'
 import { thinnestBytesPerMs } from '../thinLink.js'
 import { hasElapsed, isOverdue, type Moment } from '../waits.js'
-import { ballastBytes, type BesideOf } from './messages.js'
+import { paddingBytes, type BesideOf } from './messages.js'
 import { type Tell, tell } from './protocol.js'
 
 /*
  * A trial shows whether the links of this server are four times as fast as a given link. In each round the server sends
- * ballast and then a question, whose answer must come in time. The ballast doubles from round to round. So a link that
+ * padding and then a question, whose answer must come in time. The padding doubles from round to round. So a link that
  * is as thin as the given one fails in the first round, and the trial costs it little.
  */
 
@@ -19,11 +19,11 @@ const lastRound = 2
 /** The last round then has 8 MB. A faster link empties the window of its leader before a read is late. */
 const maxFirstBytes = 2_000_000
 
-/** A lag gives the answer more time. So the ballast grows with it, or a thin link would pass. */
+/** A lag gives the answer more time. So the padding grows with it, or a thin link would pass. */
 const firstBytesOf = (bytesPerMs: number, server: Server): number =>
   Math.max(bytesPerMs, thinnestBytesPerMs) * (roundMs + slackOfCall(server))
 
-/** False if a trial against this rate would need too much ballast. */
+/** False if a trial against this rate would need too much padding. */
 export const canBeTried = (bytesPerMs: number, server: Server): boolean => firstBytesOf(bytesPerMs, server) <= maxFirstBytes
 
 /** The pause between two trials doubles within these limits. It begins anew after twice the longest pause. */
@@ -63,5 +63,5 @@ export const afterRound = (trial: Trial, answer: BesideOf<'LinkAnswered'>, momen
 const roundOf = ({ bytesPerMs }: Trial, to: NodeId, round: number, { server, now }: Moment): ReadonlyArray<Tell> => {
   const bytes = Math.min(firstBytesOf(bytesPerMs, server), maxFirstBytes) * 2 ** round
   const question: Notice = { _tag: 'LinkTried', round, sentAt: now }
-  return [...Array.from({ length: Math.ceil(bytes / ballastBytes) }, () => tell(to, { _tag: 'Ballast' })), tell(to, question)]
+  return [...Array.from({ length: Math.ceil(bytes / paddingBytes) }, () => tell(to, { _tag: 'Padding' })), tell(to, question)]
 }

@@ -24,9 +24,9 @@ export type Content =
   /** A short text from the archive of one replica to those of the others. */
   | { readonly _tag: 'Gossip'; readonly text: string }
   /** Fills a link for a trial. It is too long for a notice, so every receiver drops it. */
-  | { readonly _tag: 'Ballast' }
+  | { readonly _tag: 'Padding' }
 
-export const ballastBytes = 16 << 10
+export const paddingBytes = 16 << 10
 
 /** For example a notice of a later release. No protocol owns it. */
 const unknown = { _tag: 'Unknown' } as const
@@ -66,8 +66,8 @@ export const messageTo = (server: Server, to: NodeId, content: Content): Message
       return withoutTerm(String(content.askedAt), String(content.answeredAt), ...(content.isFree ? [freeMark] : []))
     case 'Gossip':
       return withoutTerm(gossipMark, content.text)
-    case 'Ballast':
-      return { _tag: 'Answer', from: server.id, to, re: messageSeq(0), term: server.currentTerm, data: new Uint8Array(ballastBytes) }
+    case 'Padding':
+      return { _tag: 'Answer', from: server.id, to, re: messageSeq(0), term: server.currentTerm, data: new Uint8Array(paddingBytes) }
     default:
       return noticeTo(server, to, content)
   }

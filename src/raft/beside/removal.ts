@@ -14,7 +14,7 @@ import { type PureProtocol, type Tell, tell } from './protocol.js'
 
 export interface Removal {
   /** The last configuration that was the latest and committed. */
-  readonly settled: Configuration | null
+  readonly stable: Configuration | null
   /** This server's configuration when it last reported its own removal. */
   readonly reported: Configuration | null
 }
@@ -35,9 +35,9 @@ const stepRemoval = (removal: Removal, event: RemovalEvent, { server }: Moment):
   const { configuration } = server.log
   switch (event._tag) {
     case 'Moved': {
-      if (!hasSettledAnew(removal, server)) return [removal, []]
-      const former = removal.settled !== null && leads(server) ? members(removal.settled) : []
-      return [{ ...removal, settled: configuration }, former.flatMap((id) => tellIfRemoved(server, id))]
+      if (!hasNewStable(removal, server)) return [removal, []]
+      const former = removal.stable !== null && leads(server) ? members(removal.stable) : []
+      return [{ ...removal, stable: configuration }, former.flatMap((id) => tellIfRemoved(server, id))]
     }
     case 'Contacted':
       return [removal, tellIfRemoved(server, event.by)]
@@ -51,14 +51,14 @@ const stepRemoval = (removal: Removal, event: RemovalEvent, { server }: Moment):
 
 export const removalProtocol: PureProtocol<Removal, RemovalEvent, ReportRemoval> = {
   owns: ['Removed'],
-  initial: { settled: null, reported: null },
-  eventAt: (removal, server) => (hasSettledAnew(removal, server) ? { _tag: 'Moved' } : null),
+  initial: { stable: null, reported: null },
+  eventAt: (removal, server) => (hasNewStable(removal, server) ? { _tag: 'Moved' } : null),
   step: stepRemoval,
 }
 
 /** False while `Moved` changes nothing. */
-const hasSettledAnew = ({ settled }: Removal, { log, commitIndex }: Server): boolean =>
-  log.configuration !== settled && log.configurationIndex <= commitIndex
+const hasNewStable = ({ stable }: Removal, { log, commitIndex }: Server): boolean =>
+  log.configuration !== stable && log.configurationIndex <= commitIndex
 
 /** Only a committed configuration is certain. A server that joins may know none yet. */
 const tellIfRemoved = ({ id, log, commitIndex }: Server, to: NodeId): ReadonlyArray<Tell> => {

@@ -28,8 +28,8 @@ export interface CredentialFilesOptions {
  * tcpNetwork({ id: 'n1', clusterId: 'shop', incarnation, listen: { host: '10.0.0.1', port: 7501 }, peers: {}, tls })
  */
 export const credentialFiles = <C extends Partial<Credentials>>(files: C, options: CredentialFilesOptions = {}): Observable<C> => {
-  const tuned = checked(options, defaults, { everyMs: whole(), onTrouble: fn, scheduler })
-  return rereading(() => readCredentials(files), 'CredentialsUnusable', tuned)
+  const resolved = checked(options, defaults, { everyMs: whole(), onTrouble: fn, scheduler })
+  return rereading(() => readCredentials(files), 'CredentialsUnusable', resolved)
 }
 
 const defaults = { everyMs: 10_000, onTrouble: warn, scheduler: realClock }

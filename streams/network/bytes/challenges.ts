@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Sender } from './inbox.js'
 import { maxQueued } from './outbox.js'
-import type { Envelope, Parcel } from './parcel.js'
-import { nonceBytes } from './piece.js'
+import type { Envelope, ByteMessage } from './byteMessage.js'
+import { nonceBytes } from './fragment.js'
 
 /*
  * A seal proves the secret, but a recording has that seal too. It may even come from a former cluster with the same
@@ -13,12 +13,12 @@ import { nonceBytes } from './piece.js'
  *   receiver   ----Challenge--------(ab)-c-     a and b wait, so the challenge loses no message
  */
 
-/** Lets only the parcels of runs through that have answered a challenge. */
+/** Lets only the messages of runs through that have answered a challenge. */
 export class Challenges {
   private readonly nonces = new WeakMap<Sender, Buffer>()
   private readonly proved = new WeakSet<Sender>()
-  /** The parcels of the other runs, oldest first. */
-  private held: Array<{ readonly sender: Sender; readonly parcel: Parcel }> = []
+  /** The messages of the other runs, oldest first. */
+  private held: Array<{ readonly sender: Sender; readonly message: ByteMessage }> = []
   private heldBytes = 0
 
   constructor(
@@ -35,36 +35,36 @@ export class Challenges {
     return this.proved.has(sender)
   }
 
-  /** Returns the parcels of this sender that may be heard now. */
-  take(sender: Sender, parcel: Parcel): ReadonlyArray<Parcel> {
-    const { kind } = parcel.envelope
-    if (kind === 'Proof') return this.nonces.get(sender)?.equals(parcel.content) === true ? this.release(sender) : []
-    if (kind === 'Challenge') this.post(sender.id, 'Proof', parcel.content)
-    else if (this.proved.has(sender)) return [parcel]
-    else this.hold(sender, parcel)
+  /** Returns the messages of this sender that may be heard now. */
+  take(sender: Sender, message: ByteMessage): ReadonlyArray<ByteMessage> {
+    const { kind } = message.envelope
+    if (kind === 'Proof') return this.nonces.get(sender)?.equals(message.content) === true ? this.release(sender) : []
+    if (kind === 'Challenge') this.post(sender.id, 'Proof', message.content)
+    else if (this.proved.has(sender)) return [message]
+    else this.hold(sender, message)
     if (!this.proved.has(sender)) this.challenge(sender)
     return []
   }
 
-  /** Each parcel repeats the challenge, because the last one or its proof may be lost. */
+  /** Each message repeats the challenge, because the last one or its proof may be lost. */
   private challenge(sender: Sender): void {
     const nonce = this.nonces.get(sender) ?? randomBytes(nonceBytes)
     this.nonces.set(sender, nonce)
     this.post(sender.id, 'Challenge', nonce)
   }
 
-  private hold(sender: Sender, parcel: Parcel): void {
-    this.held.push({ sender, parcel })
-    this.heldBytes += parcel.content.length
-    while (this.heldBytes > this.maxHeldBytes || this.held.length > maxQueued.parcels)
-      this.heldBytes -= this.held.shift()!.parcel.content.length
+  private hold(sender: Sender, message: ByteMessage): void {
+    this.held.push({ sender, message })
+    this.heldBytes += message.content.length
+    while (this.heldBytes > this.maxHeldBytes || this.held.length > maxQueued.messages)
+      this.heldBytes -= this.held.shift()!.message.content.length
   }
 
-  private release(sender: Sender): ReadonlyArray<Parcel> {
+  private release(sender: Sender): ReadonlyArray<ByteMessage> {
     this.proved.add(sender)
-    const parcels = this.held.filter((one) => one.sender === sender).map(({ parcel }) => parcel)
+    const messages = this.held.filter((one) => one.sender === sender).map(({ message }) => message)
     this.held = this.held.filter((one) => one.sender !== sender)
-    for (const { content } of parcels) this.heldBytes -= content.length
-    return parcels
+    for (const { content } of messages) this.heldBytes -= content.length
+    return messages
   }
 }

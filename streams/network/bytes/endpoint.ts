@@ -34,15 +34,15 @@ import { Challenges } from './challenges.js'
 import { type Arrival, Inbox, type Sender } from './inbox.js'
 import type { EndpointSettings } from './options.js'
 import { Outbox } from './outbox.js'
-import { encodeParcel, type Envelope, newestProtocol, type Parcel, parcelIn, unbundled } from './parcel.js'
+import { encodeByteMessage, type Envelope, newestProtocol, type ByteMessage, byteMessageIn, unbundled } from './byteMessage.js'
 import { firstWaitMs, Missing } from './reassembly.js'
 import { Recent } from './recent.js'
 
 /** Each kind of trouble is reported once in this time, because it would repeat with every heartbeat. */
 const reportEveryMs = 10_000
 
-/** A parcel that is no message of Raft. */
-export interface Letter extends Parcel {
+/** A message that is not for Raft. */
+export interface Letter extends ByteMessage {
   readonly from: NodeId
 }
 
@@ -62,7 +62,7 @@ export class Endpoint {
   private lastRuns: ReadonlyArray<LastRun> = []
   /** When each run that is a copy was last told so. */
   private readonly toldAt = new WeakMap<Sender, number>()
-  /** The last envelope of each sender, since the pieces of a long message have none before its end. */
+  /** The last envelope of each sender, since the fragments of a long message have none before its end. */
   private readonly heard = new WeakMap<Sender, { readonly envelope: Envelope; readonly backlog: Backlog }>()
 
   constructor(
@@ -100,7 +100,7 @@ export class Endpoint {
       this.lostMessages.unreachable$,
       merge(released$, taken$).pipe(
         observeOn(scheduler),
-        tap(({ parcel }) => parcel === null && unfinished$.next()),
+        tap(({ message }) => message === null && unfinished$.next()),
         mergeMap((arrival) => this.eventsOf(arrival)),
       ),
       // Followers may have nothing to say to each other before an election, which must not wait for their proofs.
@@ -131,14 +131,14 @@ export class Endpoint {
   post(to: NodeId, kind: Envelope['kind'], content: Uint8Array): void {
     const { incarnation, run, constants = {} } = this.user
     const envelope = { kind, founding: this.founding, incarnation, run: run?.() ?? null, constants, protocol: newestProtocol }
-    this.outbox.post(to, encodeParcel({ envelope, content }))
+    this.outbox.post(to, encodeByteMessage({ envelope, content }))
   }
 
   private hasNewestProtocol(id: NodeId): boolean {
     return (this.protocols.get(id) ?? 1) >= newestProtocol
   }
 
-  /** Asks for missing pieces, and emits the parcels that wait for those no longer. Completes when none lacks any. */
+  /** Asks for missing fragments, and emits the messages that no longer wait. Completes when none lacks any. */
   private whileWaiting(inbox: Inbox): Observable<Arrival> {
     return interval(firstWaitMs, this.settings.scheduler).pipe(
       map(() => inbox.isWaiting),
@@ -162,34 +162,34 @@ export class Endpoint {
     return EMPTY
   }
 
-  private eventsOf({ sender, parcel: bytes, length }: Arrival): ReadonlyArray<NetworkEvent> {
+  private eventsOf({ sender, message: bytes, length }: Arrival): ReadonlyArray<NetworkEvent> {
     const { id: from } = sender
     const last = this.heard.get(sender)
     if (bytes === null) return last?.backlog.partArrived(length) === true ? this.runHeard(from, last.envelope, { isArriving: true }) : []
-    return unbundled(bytes).flatMap((one) => this.take(sender, parcelIn(one)))
+    return unbundled(bytes).flatMap((one) => this.take(sender, byteMessageIn(one)))
   }
 
-  private take(sender: Sender, parcel: Parcel | null): ReadonlyArray<NetworkEvent> {
-    if (parcel === null)
+  private take(sender: Sender, message: ByteMessage | null): ReadonlyArray<NetworkEvent> {
+    if (message === null)
       return this.report(sender.id, 'frame', 'its bytes are not understood: run versions of rxraft that understand each other.')
-    const { protocol = 1 } = parcel.envelope
+    const { protocol = 1 } = message.envelope
     if (protocol < newestProtocol) this.protocols.set(sender.id, protocol)
-    const proved = this.challenges.take(sender, parcel)
+    const proved = this.challenges.take(sender, message)
     // A recording of a former run must not raise it.
     if (this.challenges.isProved(sender)) this.protocols.set(sender.id, protocol)
     return proved.flatMap((one) => this.hear(sender, one))
   }
 
-  private hear(sender: Sender, parcel: Parcel): ReadonlyArray<NetworkEvent> {
+  private hear(sender: Sender, message: ByteMessage): ReadonlyArray<NetworkEvent> {
     const { id, scheduler } = this.settings
     const { id: from } = sender
-    const { envelope, content } = parcel
+    const { envelope, content } = message
     const different = differingConstant(id, this.user.constants ?? {}, from, envelope.constants)
     if (different !== null) return this.report(from, 'handshake', different)
     const backlog = this.heard.get(sender)?.backlog ?? new Backlog(scheduler)
     this.heard.set(sender, { envelope, backlog })
     if (envelope.kind !== 'Message') {
-      this.read({ from, ...parcel })
+      this.read({ from, ...message })
       return this.runHeard(from, envelope)
     }
     if (!this.isOfFounding(envelope)) return []
@@ -204,7 +204,7 @@ export class Endpoint {
     const text = (): string => Buffer.from(letter.content).toString()
     if (envelope.kind === 'Missing') {
       const missing = unlessThrown((): unknown => JSON.parse(text()))
-      // A nudge overtakes the last pieces if they are lost, and so proves that.
+      // A nudge overtakes the last fragments if they are lost, and so proves that.
       if (Missing.is(missing) && (this.outbox.resend(from, missing) || missing.isStuck)) this.post(from, 'Nudge', new Uint8Array(0))
     } else if (envelope.kind !== 'Copy') this.letter$.next(letter)
     else if (text() === this.user.run?.().nonce) {

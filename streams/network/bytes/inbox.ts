@@ -2,18 +2,18 @@ import { isBytes, shown } from '../../../src/options/kind.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Rejected } from '../network.js'
 import type { EndpointSettings } from './options.js'
-import { maxLateness, type Piece, pieceIn } from './piece.js'
+import { maxLateness, type Fragment, fragmentIn } from './fragment.js'
 import { type Missing, Reassembly } from './reassembly.js'
 import { Recent } from './recent.js'
 import { Seal } from './seal.js'
 
-/** A piece may be overtaken by about this many others. */
+/** A fragment may be overtaken by about this many others. */
 const windowSize = 4_096
-/** The room for unfinished parcels, in messages of the greatest length. */
+/** The room for unfinished messages, as a number of messages of the greatest length. */
 const unfinishedMessages = 4
 
 /**
- * A parcel waits this long at most for an earlier one. If a heartbeat overtook a long request, its follower would
+ * A message waits this long at most for an earlier one. If a heartbeat overtook a long request, its follower would
  * refuse it, and the leader would send all again. The wait must stay far below an election timeout.
  */
 const maxHoldMs = 150
@@ -28,20 +28,20 @@ export interface Sender {
   newest: number
 }
 
-/** A piece that was meant for this server. `parcel` is null while that lacks other pieces. */
+/** A fragment that was meant for this server. `message` is null while that lacks other fragments. */
 export interface Arrival {
   readonly _tag: 'Arrival'
   readonly sender: Sender
-  readonly parcel: Uint8Array | null
-  /** The length of the whole parcel, roughly. */
+  readonly message: Uint8Array | null
+  /** The length of the whole message, roughly. */
   readonly length: number
 }
 
-/** Opens and joins the pieces that arrive. It takes none twice, so recorded heartbeats cannot stand in for a leader. */
+/** Opens and joins the fragments that arrive. It takes none twice, so recorded heartbeats cannot imitate a leader. */
 export class Inbox {
   private readonly senders = new Recent<Sender>()
   private readonly reassembly: Reassembly<Sender>
-  /** The whole parcels that wait for an earlier one, by the numbers of their pieces. */
+  /** The whole messages that wait for an earlier one, by the numbers of their fragments. */
   private held: Array<{ readonly arrival: Arrival; readonly first: number; readonly at: number }> = []
 
   constructor(private readonly settings: EndpointSettings) {
@@ -52,37 +52,38 @@ export class Inbox {
   take(bytes: unknown): ReadonlyArray<Arrival> | Rejected {
     const { id, cluster, secrets, scheduler } = this.settings
     if (!isBytes(bytes)) return rejected('frame', `\`arrived$\` must emit a Uint8Array, not ${shown(bytes)}.`)
-    const piece = pieceIn(bytes)
-    if (piece === null) return rejected('frame', 'Bytes have arrived that no server has sent. Pass on the bytes of each `send` unchanged.')
-    if (piece.to !== id || piece.cluster !== cluster) return []
-    if (piece.isSealed !== secrets.length > 0) return unproved(piece, `only ${piece.isSealed ? 'that server' : id} has a secret`)
-    const link = piece.link.toString('latin1')
+    const fragment = fragmentIn(bytes)
+    if (fragment === null)
+      return rejected('frame', 'Bytes have arrived that no server has sent. Pass on the bytes of each `send` unchanged.')
+    if (fragment.to !== id || fragment.cluster !== cluster) return []
+    if (fragment.isSealed !== secrets.length > 0) return unproved(fragment, `only ${fragment.isSealed ? 'that server' : id} has a secret`)
+    const link = fragment.link.toString('latin1')
     const known = this.senders.get(link)
-    const seal = known?.seal ?? new Seal(secrets, Buffer.from(piece.link))
-    const body = seal.open(piece)
-    if (body === null) return unproved(piece, 'they have another secret, or were changed on their way')
-    const sender = known ?? { id: piece.from, seal, seen: new Float64Array(windowSize).fill(-1), newest: 0 }
-    const slot = piece.number % windowSize
-    const mayBeTaken = piece.number <= sender.seen[slot]! || piece.number < sender.newest - maxLateness
-    // A piece that was sent again is old, but surely new if its parcel lacks it.
-    if (mayBeTaken && !this.reassembly.lacks(sender, piece)) return []
-    sender.seen[slot] = Math.max(sender.seen[slot]!, piece.number)
-    sender.newest = Math.max(sender.newest, piece.number)
+    const seal = known?.seal ?? new Seal(secrets, Buffer.from(fragment.link))
+    const body = seal.open(fragment)
+    if (body === null) return unproved(fragment, 'they have another secret, or were changed on their way')
+    const sender = known ?? { id: fragment.from, seal, seen: new Float64Array(windowSize).fill(-1), newest: 0 }
+    const slot = fragment.number % windowSize
+    const mayBeTaken = fragment.number <= sender.seen[slot]! || fragment.number < sender.newest - maxLateness
+    // A fragment that was sent again is old, but surely new if its message lacks it.
+    if (mayBeTaken && !this.reassembly.lacks(sender, fragment)) return []
+    sender.seen[slot] = Math.max(sender.seen[slot]!, fragment.number)
+    sender.newest = Math.max(sender.newest, fragment.number)
     this.senders.set(link, sender)
-    const parcel = this.reassembly.add(sender, piece, body, scheduler.now())
-    const arrival: Arrival = { _tag: 'Arrival', sender, parcel, length: piece.count * body.length }
-    if (parcel === null || !this.isWaiting) return [arrival]
-    const first = piece.number - piece.index
+    const message = this.reassembly.add(sender, fragment, body, scheduler.now())
+    const arrival: Arrival = { _tag: 'Arrival', sender, message, length: fragment.count * body.length }
+    if (message === null || !this.isWaiting) return [arrival]
+    const first = fragment.number - fragment.index
     this.held.splice(this.held.findLastIndex((one) => one.first < first) + 1, 0, { arrival, first, at: scheduler.now() })
     return this.release()
   }
 
-  /** True while a parcel lacks pieces, or waits for one that does. */
+  /** True while a message lacks fragments, or waits for one that does. */
   get isWaiting(): boolean {
     return this.reassembly.heldBytes > 0 || this.held.length > 0
   }
 
-  /** The parcels that wait no longer. Call it often while the inbox waits. */
+  /** The messages that wait no longer. Call it often while the inbox waits. */
   release(): ReadonlyArray<Arrival> {
     const since = this.held.length > windowSize ? Infinity : this.settings.scheduler.now() - maxHoldMs
     const { free = [], waiting = [] } = Object.groupBy(this.held, ({ arrival, first, at }) =>
@@ -92,7 +93,7 @@ export class Inbox {
     return free.map(({ arrival }) => arrival)
   }
 
-  /** The pieces for which their senders should be asked now. Call it often while the inbox waits. */
+  /** The fragments for which their senders should be asked now. Call it often while the inbox waits. */
   missing(): ReadonlyArray<readonly [Sender, Missing]> {
     return this.reassembly.review(this.settings.scheduler.now())
   }
@@ -100,5 +101,5 @@ export class Inbox {
 
 const rejected = (kind: Rejected['kind'], reason: string): Rejected => ({ _tag: 'Rejected', from: null, kind, reason })
 
-const unproved = ({ from }: Piece, why: string): Rejected =>
+const unproved = ({ from }: Fragment, why: string): Rejected =>
   rejected('handshake', `Bytes in the name of ${from} were ignored, because ${why}. Give all servers the same secret.`)

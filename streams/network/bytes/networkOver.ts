@@ -12,7 +12,7 @@ export interface ByteNetwork extends Network {
 
 /**
  * Makes a network from a way to send bytes, and a stream of the bytes that arrive (docs/writing-a-sink.md). The library
- * adds the sender's identity and run, splits long messages, and seals each piece with the secret. Throws
+ * adds the sender's identity and run, splits long messages, and seals each fragment with the secret. Throws
  * `InvalidOption`.
  *
  * @example

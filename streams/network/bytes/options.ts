@@ -23,10 +23,10 @@ export interface NetworkOverOptions {
    * once, and stops if the stream ends.
    */
   readonly arrived$: ObservableInput<Uint8Array>
-  /** The most bytes that one `send` carries, at least 512. A longer message travels in pieces. */
+  /** The most bytes that one `send` carries, at least 512. A longer message travels in fragments. */
   readonly maxBytes: number
   /**
-   * A random string of at least 32 characters, which all servers share. It encrypts and authenticates each piece. Of
+   * A random string of at least 32 characters, which all servers share. It encrypts and authenticates each fragment. Of
    * several secrets, the server seals with the first, and accepts all.
    */
   readonly secret?: Secret | undefined
@@ -52,7 +52,7 @@ export interface EndpointSettings extends ByteSettings {
   readonly cluster: string
 }
 
-/** The header of a piece takes up to 250 bytes, and its seal 16. */
+/** The header of a fragment takes up to 250 bytes, and its seal 16. */
 const leastBytes = 512
 
 const isStream = (value: unknown): boolean => canHaveMembers(value) && ('subscribe' in value || Symbol.asyncIterator in value)

@@ -2,51 +2,51 @@ import { from, ignoreElements, Subscription, throwError, timeout, timer } from '
 import type { NodeId } from '../../../src/raft/ids.js'
 import { isPending } from '../../base/rx/awaited.js'
 import type { EndpointSettings } from './options.js'
-import { bundleOf, bundledLength } from './parcel.js'
+import { bundleOf, bundledLength } from './byteMessage.js'
 import type { Missing } from './reassembly.js'
 import { Recent } from './recent.js'
 import { type Split, Splitter } from './splitter.js'
 
-/** The most parcels that wait for one server, as on TCP. A single parcel may be larger. */
-export const maxQueued = { parcels: 4_096, bytes: 32 << 20 }
+/** The most messages that wait for one server, as on TCP. A single message may be larger. */
+export const maxQueued = { messages: 4_096, bytes: 32 << 20 }
 
-/** An older parcel would only hold up those that replace it. */
+/** An older message would only hold up those that replace it. */
 export const maxWaitMs = 3_000
 
-/** A `send` that has not ended by then has failed. A short piece has little time, as one that hangs holds up all. */
+/** A `send` that has not ended by then has failed. A short fragment has little time, as one that hangs holds up all. */
 export const sendTimeoutMs = (bytes: number): number => Math.min(3_000 + Math.floor(bytes / 64), 10_000)
 
-/** After this many pieces of long parcels in one turn, the next one waits a millisecond. A socket of UDP holds 90. */
+/** After this many fragments of long messages in one turn, the next waits a millisecond. A UDP socket holds 90. */
 const maxBurst = 16
 
-/** A long parcel goes on after fewer failures in a row, because its receiver asks for those pieces again. */
+/** A long message goes on after fewer failures in a row, because its receiver asks for those fragments again. */
 const maxFailures = 3
 
-/** The parcels for one server. It exists only while a `send` to that server is in progress. */
+/** The messages for one server. It exists only while a `send` to that server is in progress. */
 interface Queue {
   readonly to: NodeId
-  readonly waiting: Array<{ readonly parcel: Uint8Array; readonly postedAt: number }>
-  /** The total length of the waiting parcels. */
+  readonly waiting: Array<{ readonly message: Uint8Array; readonly postedAt: number }>
+  /** The total length of the waiting messages. */
   bytes: number
-  /** The parcel whose first piece has left. It is never too old. */
+  /** The message whose first fragment has left. It is never too old. */
   begun: Split | null
-  /** When a piece of a long parcel last left. The time behind such a parcel makes no other one too old. */
+  /** When a fragment of a long message last left. The time behind such a message makes no other one too old. */
   movedAt: number
-  /** The pieces that the server has asked for again. They go first. */
+  /** The fragments that the server has asked for again. They go first. */
   readonly again: Array<() => Uint8Array>
 }
 
 /** What the outbox asks and tells about the other servers. */
 export interface Peers {
-  /** True if it reads bundles, and asks for missing pieces. */
+  /** True if it reads bundles, and asks for missing fragments. */
   readonly hasNewestProtocol: (id: NodeId) => boolean
   readonly failed: (to: NodeId, error: unknown) => void
-  /** A parcel for it is lost. */
+  /** A message for it is lost. */
   readonly lost: (to: NodeId) => void
 }
 
 /**
- * Gives the parcels of one run to `send`, one piece at a time for each server. Those that wait meanwhile leave
+ * Gives the messages of one run to `send`, one fragment at a time for each server. Those that wait meanwhile leave
  * together, so a `send` that is awaited costs one round.
  *
  *   posted   a-b-c-d-------
@@ -66,20 +66,20 @@ export class Outbox {
     this.splitter = new Splitter(settings)
   }
 
-  post(to: NodeId, parcel: Uint8Array): void {
+  post(to: NodeId, message: Uint8Array): void {
     this.withQueue(to, (queue) => {
       const { waiting } = queue
-      if (waiting.length >= maxQueued.parcels || (waiting.length > 0 && queue.bytes + parcel.length > maxQueued.bytes))
+      if (waiting.length >= maxQueued.messages || (waiting.length > 0 && queue.bytes + message.length > maxQueued.bytes))
         return this.peers.lost(to)
-      waiting.push({ parcel, postedAt: this.settings.scheduler.now() })
-      queue.bytes += parcel.length
+      waiting.push({ message, postedAt: this.settings.scheduler.now() })
+      queue.bytes += message.length
     })
   }
 
-  /** Sends the missing pieces again that are surely lost. False if there are none. */
+  /** Sends the missing fragments again that are surely lost. False if there are none. */
   resend(to: NodeId, missing: Missing): boolean {
     const lost = this.splitter.lostAmong(to, missing)
-    this.withQueue(to, ({ again }) => void again.push(...lost.slice(0, maxQueued.parcels - again.length)))
+    this.withQueue(to, ({ again }) => void again.push(...lost.slice(0, maxQueued.messages - again.length)))
     return lost.length > 0
   }
 
@@ -103,22 +103,22 @@ export class Outbox {
     for (let burst = 0; !this.sending.closed;) {
       const isOfLong = queue.again.length > 0 || queue.begun?.sent !== queue.begun?.count
       if (isOfLong && ++burst > maxBurst) return this.sending.add(timer(1, this.settings.scheduler).subscribe(() => this.drain(queue)))
-      const piece = this.nextPiece(queue)
-      if (piece === null) break
-      if (!this.send(queue, piece)) return
+      const fragment = this.nextFragment(queue)
+      if (fragment === null) break
+      if (!this.send(queue, fragment)) return
     }
     this.queues.delete(queue.to)
   }
 
-  private nextPiece(queue: Queue): Uint8Array | null {
+  private nextFragment(queue: Queue): Uint8Array | null {
     if (queue.again.length > 0) return queue.again.shift()!()
     if (queue.begun?.sent === queue.begun?.count) queue.begun = this.nextSplit(queue)
     if (queue.begun === null) return null
     if (queue.begun.sent > 0) queue.movedAt = this.settings.scheduler.now()
-    return queue.begun.pieceAt(queue.begun.sent++)
+    return queue.begun.fragmentAt(queue.begun.sent++)
   }
 
-  /** The next parcel, or a bundle of as many as fit into one piece. */
+  /** The next message, or a bundle of as many as fit into one fragment. */
   private nextSplit(queue: Queue): Split | null {
     const { to, waiting } = queue
     const oldest = this.settings.scheduler.now() - maxWaitMs
@@ -127,24 +127,27 @@ export class Outbox {
       this.peers.lost(to)
     }
     if (waiting.length === 0) return null
-    const parcels = take(queue, waiting.length > 1 && this.peers.hasNewestProtocol(to) ? countFitting(queue, this.splitter.roomFor(to)) : 1)
-    return this.splitter.split(to, parcels.length === 1 ? parcels[0]! : bundleOf(parcels))
+    const messages = take(
+      queue,
+      waiting.length > 1 && this.peers.hasNewestProtocol(to) ? countFitting(queue, this.splitter.roomFor(to)) : 1,
+    )
+    return this.splitter.split(to, messages.length === 1 ? messages[0]! : bundleOf(messages))
   }
 
   /** False if the call has not ended yet. It then goes on with the queue. */
-  private send(queue: Queue, piece: Uint8Array): boolean {
+  private send(queue: Queue, fragment: Uint8Array): boolean {
     const { send, scheduler } = this.settings
     const { to } = queue
     const failures = this.failures.get(to) ?? 0
-    // During an outage, no piece may delay the return for long. `send` may transfer the bytes, so they count before.
-    const limitMs = sendTimeoutMs(failures > 0 ? 0 : piece.length)
+    // During an outage, no fragment may delay the return for long. `send` may transfer the bytes, so they count before.
+    const limitMs = sendTimeoutMs(failures > 0 ? 0 : fragment.length)
     const complete = (): void => {
       if (failures > 0) this.failures.set(to, 0)
     }
     const fail = (error: unknown): void => this.fail(queue, error, failures + 1)
     let result: unknown
     try {
-      result = send(to, piece)
+      result = send(to, fragment)
     } catch (error) {
       fail(error)
       return true
@@ -178,14 +181,14 @@ export class Outbox {
 class TimedOut extends Error {}
 
 const take = (queue: Queue, count: number): ReadonlyArray<Uint8Array> => {
-  const parcels = queue.waiting.splice(0, count).map(({ parcel }) => parcel)
-  for (const { length } of parcels) queue.bytes -= length
-  return parcels
+  const messages = queue.waiting.splice(0, count).map(({ message }) => message)
+  for (const { length } of messages) queue.bytes -= length
+  return messages
 }
 
 /** At least one, which then needs no bundle. */
 const countFitting = ({ waiting }: Queue, room: number): number => {
   let bytes = 0
-  const beyond = waiting.findIndex(({ parcel }, i) => bundledLength(i + 1, (bytes += parcel.length)) > room)
+  const beyond = waiting.findIndex(({ message }, i) => bundledLength(i + 1, (bytes += message.length)) > room)
   return beyond === -1 ? waiting.length : Math.max(1, beyond)
 }

@@ -1,16 +1,16 @@
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import { joinIntoCopy } from '../../../src/bytes.js'
 import type { Secrets } from '../../base/tls/secret.js'
-import type { Piece } from './piece.js'
+import type { Fragment } from './fragment.js'
 
 /*
  * AES-256-GCM. HKDF makes the key from the secret and the link, which names the cluster, the sender, the receiver and
- * the sender's run. The number of a piece is its IV, so no key meets an IV twice. The header is authenticated too.
+ * the sender's run. The number of a fragment is its IV, so no key meets an IV twice. The header is authenticated too.
  */
 
 const cipher = 'aes-256-gcm'
 export const tagBytes = 16
-/** The pieces of this many numbers share a key. That keeps each key far below the bytes that GCM may seal with one. */
+/** The fragments of this many numbers share a key. So each key seals far fewer bytes than GCM allows. */
 const numbersPerKey = 2 ** 24
 
 const ivOf = (number: number): Buffer => {
@@ -29,7 +29,7 @@ export class Seal {
     readonly link: Buffer,
   ) {}
 
-  /** A whole piece, under the first secret. */
+  /** A whole fragment, under the first secret. */
   close(header: Buffer, number: number, body: Uint8Array): Uint8Array {
     const [key] = this.keysFor(number)
     if (key === undefined) return joinIntoCopy([header, body])
@@ -37,8 +37,8 @@ export class Seal {
     return joinIntoCopy([header, sealing.update(body), sealing.final(), sealing.getAuthTag()])
   }
 
-  /** A copy of the piece's body; null if none of the secrets has sealed this piece. */
-  open({ header, number, body }: Piece): Uint8Array | null {
+  /** A copy of the fragment's body; null if none of the secrets has sealed this fragment. */
+  open({ header, number, body }: Fragment): Uint8Array | null {
     if (this.secrets.length === 0) return new Uint8Array(body)
     for (const key of body.length < tagBytes ? [] : this.keysFor(number)) {
       const opening = createDecipheriv(cipher, key, ivOf(number), { authTagLength: tagBytes })

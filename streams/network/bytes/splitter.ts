@@ -2,60 +2,60 @@ import { randomBytes } from 'node:crypto'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { EndpointSettings } from './options.js'
-import { headerLength, headerOf, linkBytes, nonceBytes, numbersPerSecond } from './piece.js'
+import { headerLength, headerOf, linkBytes, nonceBytes, numbersPerSecond } from './fragment.js'
 import { givenUpAfterMs, maxUnfinished, type Missing } from './reassembly.js'
 import { Recent } from './recent.js'
 import { Seal, tagBytes } from './seal.js'
 
-/** A parcel as pieces. */
+/** A message as fragments. */
 export interface Split {
   readonly count: number
-  /** The number of its pieces that have left. */
+  /** The number of its fragments that have left. */
   sent: number
-  /** A piece has the same bytes each time, so its IV seals nothing else. */
-  readonly pieceAt: (index: number) => Uint8Array
+  /** A fragment has the same bytes each time, so its IV seals nothing else. */
+  readonly fragmentAt: (index: number) => Uint8Array
 }
 
-/** The long parcels that are kept for all servers together. The newest one may be larger. */
-export const maxKept = { parcels: 2 * maxUnfinished, bytes: 32 << 20 }
+/** The long messages that are kept for all servers together. The newest one may be larger. */
+export const maxKept = { messages: 2 * maxUnfinished, bytes: 32 << 20 }
 
 interface Kept {
   readonly to: NodeId
   readonly split: Split
   readonly bytes: number
-  /** For each piece that was sent again: the first number that was given out afterwards. */
+  /** For each fragment that was sent again: the first number that was given out afterwards. */
   readonly resent: Map<number, number>
   usedAt: number
 }
 
-/** Splits and seals the parcels of one run. It keeps the last long ones, because a receiver may lack some pieces. */
+/** Splits and seals the messages of one run. It keeps the last long ones, because a receiver may lack fragments. */
 export class Splitter {
   private readonly nonce = randomBytes(nonceBytes)
   private readonly seals = new Recent<Seal>()
-  /** By the numbers of their first pieces, the longest unused first. */
+  /** By the numbers of their first fragments, the longest unused first. */
   private readonly long = new Map<number, Kept>()
   private keptBytes = 0
   private nextNumber = 0
 
   constructor(private readonly settings: EndpointSettings) {}
 
-  /** The bytes of a parcel that one piece carries. */
+  /** The bytes of a message that one fragment carries. */
   roomFor(to: NodeId): number {
     return this.settings.maxBytes - headerLength(this.sealFor(to).link) - tagBytes
   }
 
-  split(to: NodeId, parcel: Uint8Array): Split {
+  split(to: NodeId, message: Uint8Array): Split {
     const { scheduler } = this.settings
     const seal = this.sealFor(to)
     const room = this.roomFor(to)
-    const count = Math.ceil(parcel.length / room)
+    const count = Math.ceil(message.length / room)
     const first = this.takeNumbers(count)
-    const pieceAt = (index: number): Uint8Array => {
+    const fragmentAt = (index: number): Uint8Array => {
       kept.usedAt = scheduler.now()
       const number = first + index
-      return seal.close(headerOf(seal.link, { number, index, count }), number, parcel.subarray(index * room, (index + 1) * room))
+      return seal.close(headerOf(seal.link, { number, index, count }), number, message.subarray(index * room, (index + 1) * room))
     }
-    const kept: Kept = { to, split: { count, sent: 0, pieceAt }, bytes: parcel.length, resent: new Map(), usedAt: scheduler.now() }
+    const kept: Kept = { to, split: { count, sent: 0, fragmentAt }, bytes: message.length, resent: new Map(), usedAt: scheduler.now() }
     if (count > 1) {
       this.long.set(first, kept)
       this.keptBytes += kept.bytes
@@ -65,8 +65,8 @@ export class Splitter {
   }
 
   /**
-   * The missing pieces that are surely lost, because one that left later has arrived. Call it only to send them again.
-   * It returns none if their parcel is not kept any more.
+   * The missing fragments that are surely lost, because one that left later has arrived. Call it only to send them
+   * again. It returns none if their message is not kept any more.
    */
   lostAmong(to: NodeId, { first, indexes, newest }: Missing): ReadonlyArray<() => Uint8Array> {
     const kept = this.long.get(first)
@@ -76,12 +76,12 @@ export class Splitter {
     this.long.set(first, kept)
     const lost = [...new Set(indexes)].filter((index) => index < split.sent && newest >= (resent.get(index) ?? first + index))
     for (const index of lost) resent.set(index, this.nextNumber)
-    return lost.map((index) => () => split.pieceAt(index))
+    return lost.map((index) => () => split.fragmentAt(index))
   }
 
   private forgetOld(): void {
     for (const [first, { bytes, usedAt }] of this.long) {
-      const isFull = this.long.size > maxKept.parcels || (this.long.size > 1 && this.keptBytes > maxKept.bytes)
+      const isFull = this.long.size > maxKept.messages || (this.long.size > 1 && this.keptBytes > maxKept.bytes)
       if (!isFull && this.settings.scheduler.now() - usedAt < givenUpAfterMs) return
       this.long.delete(first)
       this.keptBytes -= bytes

@@ -3,7 +3,7 @@ import type { HostNetwork } from '../hostNetwork.js'
 import { type Network, type NetworkError, type NetworkEvent, unknownUser } from '../network.js'
 import type { Faults } from './faults.js'
 import { HangUps } from './hangUps.js'
-import { addedDelayOf, type MemoryNetworkOptions, tunedMemoryNetwork } from './options.js'
+import { addedDelayOf, type MemoryNetworkOptions, resolvedMemoryNetwork } from './options.js'
 import { Ports } from './ports.js'
 import { type MemoryNetworkStats, noStats } from './stats.js'
 import { Transit } from './transit.js'
@@ -74,7 +74,7 @@ export interface MemoryNetwork {
  * network.isolate('n1')
  */
 export const memoryNetwork = (options: MemoryNetworkOptions = {}): MemoryNetwork => {
-  const { scheduler, random, maxInFlight, tellsEnds, ...faults } = tunedMemoryNetwork(options)
+  const { scheduler, random, maxInFlight, tellsEnds, ...faults } = resolvedMemoryNetwork(options)
   const ports = new Ports()
   const stats = noStats()
   const transit = new Transit(ports, stats, { scheduler, random, maxInFlight })

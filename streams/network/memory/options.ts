@@ -34,7 +34,7 @@ const defaults = {
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedMemoryNetwork = (options: MemoryNetworkOptions): Required<MemoryNetworkOptions> => {
+export const resolvedMemoryNetwork = (options: MemoryNetworkOptions): Required<MemoryNetworkOptions> => {
   return withClock(checked(options, defaults, { ...faultChecks, scheduler, random: fn, maxInFlight: whole(), tellsEnds: flag }))
 }
 

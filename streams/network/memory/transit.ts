@@ -5,7 +5,7 @@ import type { Run } from '../../../src/raft/state/runs.js'
 import type { NetworkEvent } from '../network.js'
 import { changedFaults } from './options.js'
 import { areFaults, Fates, type Faults, noFaults } from './faults.js'
-import { type MemoryLink, type Parcel, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
+import { type MemoryLink, type Delivery, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
 import type { StatsDraft } from './stats.js'
 
 export interface TransitOptions {
@@ -20,8 +20,8 @@ export class Transit {
   private faults: Faults = noFaults
   private isFaulty = false
   /** The deliveries of the next turn, and those of later milliseconds. Each list takes one action of the scheduler. */
-  private turn: Parcel[] = []
-  private readonly later = new Map<number, Parcel[]>()
+  private turn: Delivery[] = []
+  private readonly later = new Map<number, Delivery[]>()
 
   constructor(
     private readonly ports: Ports,
@@ -53,9 +53,9 @@ export class Transit {
 
   /** Delivers the held messages for `port`, in their order. */
   release(port: Port): void {
-    const parcels = port.held ?? []
+    const deliveries = port.held ?? []
     port.held = null
-    for (const parcel of parcels) this.deliver(parcel)
+    for (const delivery of deliveries) this.deliver(delivery)
   }
 
   private sendThroughFaults(link: MemoryLink, from: GroupEndpoint, message: Message): void {
@@ -92,43 +92,43 @@ export class Transit {
     return true
   }
 
-  private nextTurn(parcel: Parcel): void {
-    this.turn.push(parcel)
+  private nextTurn(delivery: Delivery): void {
+    this.turn.push(delivery)
     if (this.turn.length === 1) this.options.scheduler.schedule(this.deliverTurn)
   }
 
   private readonly deliverTurn = (): void => {
-    const parcels = this.turn
+    const deliveries = this.turn
     this.turn = [] // Messages that are sent meanwhile belong to the next turn.
-    for (const parcel of parcels) this.deliver(parcel)
+    for (const delivery of deliveries) this.deliver(delivery)
   }
 
-  private at(dueMs: number, now: number, parcel: Parcel): void {
-    const parcels = this.later.get(dueMs)
-    if (parcels !== undefined) return void parcels.push(parcel)
-    this.later.set(dueMs, [parcel])
+  private at(dueMs: number, now: number, delivery: Delivery): void {
+    const deliveries = this.later.get(dueMs)
+    if (deliveries !== undefined) return void deliveries.push(delivery)
+    this.later.set(dueMs, [delivery])
     this.options.scheduler.schedule(this.deliverOf, dueMs - now, dueMs)
   }
 
   private readonly deliverOf = (dueMs?: number): void => {
-    const parcels = this.later.get(dueMs!)!
+    const deliveries = this.later.get(dueMs!)!
     this.later.delete(dueMs!)
-    for (const parcel of parcels) this.deliver(parcel)
+    for (const delivery of deliveries) this.deliver(delivery)
   }
 
-  private deliver(parcel: Parcel): void {
-    const { link, group, message } = parcel
+  private deliver(delivery: Delivery): void {
+    const { link, group, message } = delivery
     const receiver = message === null ? link.from : link.to
     if (receiver.held !== null) {
-      receiver.held.push(parcel)
+      receiver.held.push(delivery)
       this.stats.held++
     } else if (message === null) {
-      if (parcel.ended !== true) link.notified.delete(group)
-      link.from.endpoints.get(group)?.events?.next({ _tag: parcel.ended === true ? 'Ended' : 'Unreachable', peer: link.to.id })
-    } else this.deliverMessage(parcel, message)
+      if (delivery.ended !== true) link.notified.delete(group)
+      link.from.endpoints.get(group)?.events?.next({ _tag: delivery.ended === true ? 'Ended' : 'Unreachable', peer: link.to.id })
+    } else this.deliverMessage(delivery, message)
   }
 
-  private deliverMessage({ link, group, incarnation, run, delayed, resets }: Parcel, message: Message): void {
+  private deliverMessage({ link, group, incarnation, run, delayed, resets }: Delivery, message: Message): void {
     const { stats } = this
     const events = link.to.endpoints.get(group)?.events ?? null
     link.inFlight--
@@ -149,12 +149,12 @@ export class Transit {
    * and later if the link is slow.
    */
   notifyEnded(link: MemoryLink, group: number): void {
-    const parcel: Parcel = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
+    const delivery: Delivery = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
     const now = this.options.scheduler.now()
     const { slowMs, lastDueMs } = this.ports.linkFrom(link.to, link.from.id)
     const dueMs = Math.max(now + (slowMs?.max ?? 0), lastDueMs)
-    if (dueMs <= now) this.nextTurn(parcel)
-    else this.at(dueMs, now, parcel)
+    if (dueMs <= now) this.nextTurn(delivery)
+    else this.at(dueMs, now, delivery)
   }
 
   private notifySender(link: MemoryLink, group: number): void {

@@ -78,11 +78,11 @@ export const portChecks = {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const portSettings = (options: MessagePortNetworkOptions): PortSettings => {
-  const tuned = checked(options, portDefaults, portChecks)
-  const id = NodeId.decode(tuned.id)
-  if (either.isLeft(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(tuned.id)}`)
-  if (!isStream(tuned.peers)) checkPorts(tuned.peers)
-  return { ...tuned, id: id.right }
+  const resolved = checked(options, portDefaults, portChecks)
+  const id = NodeId.decode(resolved.id)
+  if (either.isLeft(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(resolved.id)}`)
+  if (!isStream(resolved.peers)) checkPorts(resolved.peers)
+  return { ...resolved, id: id.right }
 }
 
 export const isStream = (peers: MessagePortNetworkOptions['peers']): peers is Observable<Ports> => isObservable(peers)

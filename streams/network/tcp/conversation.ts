@@ -148,7 +148,7 @@ class Conversation {
       this.sockets.rejection(socket, from) ??
       checkGreeting(hello.right, settings) ??
       session.rejection(from, incarnation) ??
-      (session.canVouchFor(from, incarnation) ? null : unreachableStranger(settings.id, from))
+      (session.willAccept(from, incarnation) ? null : unreachableStranger(settings.id, from))
     if (wrong !== null) return this.refuse(wrong.code, wrong.reason)
     const copied = directories.copied(from, first())
     if (copied !== null) return this.refuse(copied.code, copied.reason, from)

@@ -175,7 +175,7 @@ export class TcpSession {
   }
 
   /** True if its messages pass now, or will pass as soon as our own call has reached it. */
-  canVouchFor(peer: NodeId, directory: Incarnation): boolean {
+  willAccept(peer: NodeId, directory: Incarnation): boolean {
     return this.taken.some((endpoint) => endpoint.isAuthenticated(peer, directory)) || this.addressOf(peer) !== null
   }
 

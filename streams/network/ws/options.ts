@@ -80,7 +80,7 @@ export type WebSocketSettings = ReturnType<typeof webSocketSettings>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const webSocketSettings = (options: WebSocketNetworkOptions) => {
-  const { peers, ...tuned } = checked(
+  const { peers, ...resolved } = checked(
     options,
     { ...portDefaults, ...defaults },
     {
@@ -100,7 +100,7 @@ export const webSocketSettings = (options: WebSocketNetworkOptions) => {
     },
   )
   if (!isObservable(peers)) checkUrls(peers)
-  return { ...tuned, ...identityOf(options), peers, authenticate: tuned.authenticate ?? isToken(tuned.token) }
+  return { ...resolved, ...identityOf(options), peers, authenticate: resolved.authenticate ?? isToken(resolved.token) }
 }
 
 /** It compares hashes, so that its time reveals nothing about the token. */

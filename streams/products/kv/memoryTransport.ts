@@ -37,10 +37,10 @@ export const memoryTransport = (
   servers: ReadonlyArray<KvServer> | ((id: string) => KvServer | undefined),
   options: MemoryTransportOptions = {},
 ): Transport => {
-  const tuned = withClock(
+  const resolved = withClock(
     checked(options, { scheduler: defaultClock, progressMs: 10_000 }, { scheduler: isScheduler, progressMs: whole() }),
   )
-  const { scheduler, progressMs } = tuned
+  const { scheduler, progressMs } = resolved
   const find = typeof servers === 'function' ? servers : (id: string) => servers.find((server) => server.id === id)
   const absent = (id: string): string => `There is no server ${id} here: name one of those that the transport was given.`
 

@@ -9,7 +9,7 @@ import { flush } from '../../sinks/flush.js'
 import { heartbeat } from '../../sinks/heartbeat.js'
 import type { ApplyMsg } from './applyMsg.js'
 import { LabServer } from './labServer.js'
-import { type LabOptions, tunedLab } from './options.js'
+import { type LabOptions, resolvedLab } from './options.js'
 import type { Persister } from './persister.js'
 import { type PeerEnd, RequestResponse } from './requestResponse.js'
 import type { Rf } from './rf.js'
@@ -39,7 +39,7 @@ export const make = <C = unknown>(
   applyCh: Partial<Observer<ApplyMsg<C>>>,
   options: LabOptions<C> = {},
 ): Rf<C> => {
-  const { scheduler, random, codec, step, heartbeatMs, electionTimeoutMs, commitNoticeMs } = tunedLab(options)
+  const { scheduler, random, codec, step, heartbeatMs, electionTimeoutMs, commitNoticeMs } = resolvedLab(options)
   if (peers[me] === undefined) throw new InvalidOption('me', `must be the place of one of the ${peers.length} peers, not ${me}`)
 
   const ids = peers.map((_, position) => idOf(position))

@@ -46,8 +46,8 @@ export interface LabOptions<C = unknown> {
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedLab = <C>(options: LabOptions<C>): Required<LabOptions<C>> => {
-  const tuned = checked(options, defaults<C>(), {
+export const resolvedLab = <C>(options: LabOptions<C>): Required<LabOptions<C>> => {
+  const resolved = checked(options, defaults<C>(), {
     scheduler,
     random: fn,
     codec: having('encode', 'decode'),
@@ -56,9 +56,9 @@ export const tunedLab = <C>(options: LabOptions<C>): Required<LabOptions<C>> => 
     commitNoticeMs: whole(0),
     step: fn,
   })
-  if (tuned.heartbeatMs >= tuned.electionTimeoutMs.min)
-    throw new InvalidOption('heartbeatMs', `must be below electionTimeoutMs.min (${tuned.electionTimeoutMs.min})`)
-  return tuned
+  if (resolved.heartbeatMs >= resolved.electionTimeoutMs.min)
+    throw new InvalidOption('heartbeatMs', `must be below electionTimeoutMs.min (${resolved.electionTimeoutMs.min})`)
+  return resolved
 }
 
 const defaults = <C>() => ({

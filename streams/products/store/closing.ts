@@ -1,13 +1,13 @@
 import { concat, defer, merge, NEVER, type Observable, ReplaySubject, Subscription, switchMap, takeUntil, timer } from 'rxjs'
 import { outsideRequests } from '../../base/asyncContext.js'
 import { awaitableClose, type Close } from '../../base/calls/awaitableClose.js'
-import { closingCondition, endOf, settleAroundWork } from '../../server/calls/closing.js'
+import { closingCondition, endOf, untilIdleAroundWork } from '../../server/calls/closing.js'
 import { defaultTuning } from '../../server/options/options.js'
 import type { Raft } from '../../server/contract/raftServer.js'
 import type { StopReason } from '../../server/life/stopReason.js'
 import type { Commands } from './commands.js'
 import type { Jobs } from './jobs/jobs.js'
-import type { TunedStore } from './options.js'
+import type { ResolvedStore } from './options.js'
 import type { ReplicatedStore } from './replicated.js'
 import type { StoreWiring } from './wiring.js'
 
@@ -32,7 +32,7 @@ export interface StoreClosing {
  * of `openStore` then writes a restart snapshot, and in `afterStop$` its archive uploads the last changes.
  */
 export const storeClosing = (
-  { electionTimeoutMs = defaultTuning.electionTimeoutMs, scheduler }: Pick<TunedStore, 'electionTimeoutMs' | 'scheduler'>,
+  { electionTimeoutMs = defaultTuning.electionTimeoutMs, scheduler }: Pick<ResolvedStore, 'electionTimeoutMs' | 'scheduler'>,
   { onClose, afterStop$ }: StoreWiring,
   { replicated: { raft, work, conditions }, jobs, commands }: StoreClosingParts,
 ): StoreClosing => {
@@ -44,7 +44,7 @@ export const storeClosing = (
     // Reads end in their order, so this one ends after those of the work.
     const lastRead = work.isRunning() ? raft.readIndex().progress$.subscribe() : Subscription.EMPTY
     const limit$ = merge(timer(work.deadline - scheduler.now(), scheduler), noLeader$)
-    return concat(settleAroundWork(work, () => commands.isBusy() || !lastRead.closed, scheduler).pipe(takeUntil(limit$)), endOf(work))
+    return concat(untilIdleAroundWork(work, () => commands.isBusy() || !lastRead.closed, scheduler).pipe(takeUntil(limit$)), endOf(work))
   })
   const beginClose = (): Close<StopReason> => {
     outsideRequests(() => onClose?.())

@@ -26,7 +26,7 @@ import type { Execute } from './dispatch/executor.js'
 import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
 import type { StoreInternals } from './internals.js'
 import { defaultStateLimit } from './log/warnings.js'
-import type { TunedStore } from './options.js'
+import type { ResolvedStore } from './options.js'
 import type { ReplicatedStore } from './replicated.js'
 import type { StoreWiring } from './wiring.js'
 
@@ -41,7 +41,7 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
 export const createCommands = (
-  options: TunedStore,
+  options: ResolvedStore,
   { raft, state$, code, machine, checks, work, runs, writes, origin: server }: ReplicatedStore,
   execute: Execute,
   { queueWatch }: StoreWiring,

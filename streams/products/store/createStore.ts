@@ -19,7 +19,7 @@ import type { Dispatched, DispatchOptions } from './dispatch/dispatch.js'
 import { type StoreInternals, withInternals } from './internals.js'
 import { createJobs, type Jobs, type StoreJobs } from './jobs/jobs.js'
 import { codeSkewWarnings, sizeWarnings } from './log/warnings.js'
-import { knownStoreOptions, type StoreOptions, type TunedStore, tunedStore } from './options.js'
+import { knownStoreOptions, type StoreOptions, type ResolvedStore, resolvedStore } from './options.js'
 import { type CatchUp, watchCatchUp } from './read/caughtUp.js'
 import { stateChanges, type TimedChange } from './read/changes.js'
 import { awaitReadIndex, type LinearizableReads, linearizableReads } from '../../server/calls/linearizableReads.js'
@@ -114,21 +114,21 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   wiring: StoreWiring,
   makeRaft: MakeRaft<Uint8Array, StoreResult> = createStoreRaft,
 ): WiredStore<StateOf<Slices>> => {
-  const tuned = tunedStore(options)
+  const resolved = resolvedStore(options)
   const replicated = createReplicatedStore(
     makeRaft,
-    tuned,
+    resolved,
     wiring,
     defer(() => closer.commandsEnded$),
   )
   const requests = requestsOf(replicated)
-  const versions = versionsOf({ tuned, replicated, requests }, wiring)
-  const commands = createCommands(tuned, replicated, requests.execute, wiring)
-  const parts = { tuned, replicated, requests, versions, commands }
+  const versions = versionsOf({ resolved, replicated, requests }, wiring)
+  const commands = createCommands(resolved, replicated, requests.execute, wiring)
+  const parts = { resolved, replicated, requests, versions, commands }
   const reads = readsOf(parts)
   const queries = queriesOf(parts, reads)
   const jobs = jobsOf(parts)
-  const closer: StoreClosing = storeClosing(tuned, wiring, { replicated, jobs, commands })
+  const closer: StoreClosing = storeClosing(resolved, wiring, { replicated, jobs, commands })
   const internals = internalsOf(parts, jobs)
   const store: Store<State> = withInternals(internals, {
     id: replicated.raft.id,
@@ -153,7 +153,7 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
 }
 
 interface Parts {
-  readonly tuned: TunedStore
+  readonly resolved: ResolvedStore
   readonly replicated: ReplicatedStore
   readonly requests: CatchUp
   readonly versions: StoreVersions
@@ -169,16 +169,16 @@ const requestsOf = ({ raft, machine, writes }: ReplicatedStore): CatchUp =>
     isRestoring: machine.isRestoring,
   })
 
-const versionsOf = ({ tuned, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): StoreVersions => {
+const versionsOf = ({ resolved, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): StoreVersions => {
   const { raft, state$, code, machine, trialCache } = replicated
   const { store$ } = machine
-  return manageVersions({ ...tuned, ...requests, raft, state$, rootReducer: code.rootReducer, store$, trialCache, abstains })
+  return manageVersions({ ...resolved, ...requests, raft, state$, rootReducer: code.rootReducer, store$, trialCache, abstains })
 }
 
 type Reads = StoreReader<State> & LinearizableReads<State> & Pick<Store<State>, 'size' | 'changes'>
 
-const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): Reads => {
-  const { version, maxHistory, maxReads, scheduler } = tuned
+const readsOf = ({ resolved, replicated, versions, commands: { outbox } }: Parts): Reads => {
+  const { version, maxHistory, maxReads, scheduler } = resolved
   const { raft, state$, code, machine, checks } = replicated
   const { store$ } = machine
   const { served$, isStopped$ } = checks
@@ -205,20 +205,20 @@ const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): 
   }
 }
 
-const queriesOf = ({ tuned, replicated: { raft, writes, checks }, requests }: Parts, reads: Reads): LazyQueries =>
+const queriesOf = ({ resolved, replicated: { raft, writes, checks }, requests }: Parts, reads: Reads): LazyQueries =>
   lazyQueries({
     ...requests,
     store$: checks.served$,
     stopped$: raft.stopped$,
     clock: writes.clock,
     getState: reads.getState,
-    codeMonitor: tuned.codeMonitor,
-    scheduler: tuned.scheduler,
+    codeMonitor: resolved.codeMonitor,
+    scheduler: resolved.scheduler,
   })
 
-const jobsOf = ({ tuned, replicated, requests, versions }: Parts): Jobs =>
+const jobsOf = ({ resolved, replicated, requests, versions }: Parts): Jobs =>
   createJobs({
-    ...tuned,
+    ...resolved,
     raft: replicated.raft,
     state$: replicated.state$,
     runs: replicated.runs,
@@ -227,12 +227,12 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts): Jobs =>
     store$: replicated.machine.store$,
     clock: replicated.writes.clock,
     isStopped$: replicated.checks.isStopped$,
-    settled$: versions.settled$,
+    waitEnded$: versions.waitEnded$,
     execute: requests.execute,
   })
 
 /** The work begins after a read, which also waits for a snapshot that is being read, and for an activation. */
-const whileLeadingOf = ({ tuned: { scheduler }, replicated: { raft, state$, work }, versions }: Parts): WhileLeading['whileLeading'] => {
+const whileLeadingOf = ({ resolved: { scheduler }, replicated: { raft, state$, work }, versions }: Parts): WhileLeading['whileLeading'] => {
   const term$ = awaitReadIndex({ readIndex: versions.readIndex, scheduler }).pipe(map(() => state$.current!.currentTerm))
   return whileLeadingAt(raft.role$, work, term$, scheduler)
 }
@@ -245,7 +245,7 @@ const raftForUsers = ({ raft }: ReplicatedStore, { beginClose }: StoreClosing): 
 })
 
 /** Starts the server, and the background work that lasts until the server stops. That work emits only warnings. */
-const start = ({ tuned: { heap, onTrouble, scheduler }, replicated, requests, versions, commands }: Parts): void => {
+const start = ({ resolved: { heap, onTrouble, scheduler }, replicated, requests, versions, commands }: Parts): void => {
   const { raft, state$, machine, writes, checks } = replicated
   const { store$ } = machine
   commands.onStart()
@@ -256,7 +256,7 @@ const start = ({ tuned: { heap, onTrouble, scheduler }, replicated, requests, ve
   merge(work$, warning$).pipe(takeUntil(raft.stopped$)).subscribe(onTrouble)
 }
 
-const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts, jobs: Jobs): StoreInternals => ({
+const internalsOf = ({ resolved, replicated, requests, versions, commands }: Parts, jobs: Jobs): StoreInternals => ({
   ...replicated.code,
   ...requests,
   replica$: replicated.checks.served$,
@@ -265,14 +265,14 @@ const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts,
   replayed$: replicated.replayed$,
   clock: replicated.writes.clock,
   stopped$: replicated.raft.stopped$,
-  settledReadIndex: versions.readIndex,
+  readIndexAfterWait: versions.readIndex,
   dispatchFrom: commands.dispatchFrom,
   isClosing$: commands.isClosing$,
   awaitedByClose: commands.awaitedByClose,
   dueReports: jobs.dueReports,
   hangWatches: jobs.hangWatches,
   pageCounts: { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} },
-  codeMonitor: tuned.codeMonitor,
-  maxCommandBytes: tuned.maxCommandBytes,
-  scheduler: tuned.scheduler,
+  codeMonitor: resolved.codeMonitor,
+  maxCommandBytes: resolved.maxCommandBytes,
+  scheduler: resolved.scheduler,
 })

@@ -23,7 +23,7 @@ export interface StoreInternals extends CommandCode {
   readonly codeMonitor?: CodeMonitor | undefined
   readonly readIndex: ReadIndex
   /** The ReadIndex that `read` uses. After a start, it first waits for an activation that is in progress. */
-  readonly settledReadIndex: ReadIndex
+  readonly readIndexAfterWait: ReadIndex
   /** True while the state machine reads a snapshot. */
   readonly isRestoring: () => boolean
   /** Emits once the state has all that this server knew to be committed at its start, and replays that. */

@@ -155,10 +155,10 @@ export const knownStoreOptions = <Slices extends Readonly<Record<string, AnySlic
   return options
 }
 
-export type TunedStore = ReturnType<typeof tunedStore>
+export type ResolvedStore = ReturnType<typeof resolvedStore>
 
 /** Fills in the defaults and checks the options; `createRaft` checks its own. Throws `InvalidOption`. */
-export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>) => {
+export const resolvedStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>) => {
   const defaults = {
     version: 1,
     migrations: {},
@@ -179,24 +179,31 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     scheduler: defaultClock,
     step: checkedStep,
   }
-  const tuned = withClock(withDefaults(defaults, options))
-  const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
+  const resolved = withClock(withDefaults(defaults, options))
+  const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = resolved
   check(
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },
     { slices: record, version: whole(), maxPending: whole(), maxHistory: whole(0), sessionTtlMs: whole(), snapshots: record },
   )
-  check<Pick<StoreOptions<Slices>, keyof typeof hooks>>(tuned, hooks)
-  orNull(whole())('hashCheckMs', tuned.hashCheckMs)
-  optional(whole())('maxStateBytes', tuned.maxStateBytes)
-  oneOf('automatic', 'manual')('activation', tuned.activation)
-  whole(0, 1_000)('lingerMs', tuned.lingerMs)
-  whole(0)('drainMs', tuned.drainMs)
-  whole(1_000)('forgetAfterMs', tuned.forgetAfterMs)
-  fn('onTrouble', tuned.onTrouble)
+  check<Pick<StoreOptions<Slices>, keyof typeof hooks>>(resolved, hooks)
+  orNull(whole())('hashCheckMs', resolved.hashCheckMs)
+  optional(whole())('maxStateBytes', resolved.maxStateBytes)
+  oneOf('automatic', 'manual')('activation', resolved.activation)
+  whole(0, 1_000)('lingerMs', resolved.lingerMs)
+  whole(0)('drainMs', resolved.drainMs)
+  whole(1_000)('forgetAfterMs', resolved.forgetAfterMs)
+  fn('onTrouble', resolved.onTrouble)
   migrationsOf(version)('migrations', migrations)
-  migrationsOf(version)('commandMigrations', tuned.commandMigrations)
-  const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
+  migrationsOf(version)('commandMigrations', resolved.commandMigrations)
+  const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = resolved
   const predictedCommands = options.maxPending ?? 1_000
   const idempotencyKeys = checkKeyOptions(options.idempotencyKeys)
-  return { ...tuned, maxCommandBytes, maxReads, predictedCommands, idempotencyKeys, onTrouble: neverThrowing('onTrouble', tuned.onTrouble) }
+  return {
+    ...resolved,
+    maxCommandBytes,
+    maxReads,
+    predictedCommands,
+    idempotencyKeys,
+    onTrouble: neverThrowing('onTrouble', resolved.onTrouble),
+  }
 }

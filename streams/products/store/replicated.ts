@@ -8,7 +8,7 @@ import type { Raft } from '../../server/createRaft.js'
 import { Conditions } from '../../server/life/conditions.js'
 import type { DataOwner } from '../../server/contract/foreignData.js'
 import { LeaderWork } from '../../server/life/leaderWork.js'
-import { ServerStates } from '../../server/life/milestones.js'
+import { ServerStates } from '../../server/life/majorChanges.js'
 import { whenReplayed } from '../../server/life/replayed.js'
 import type { KeyMetrics } from '../../server/metrics/metrics.js'
 import type { MakeRaft } from '../../server/contract/wiring.js'
@@ -18,7 +18,7 @@ import type { StoreWiring } from './wiring.js'
 import { rankByClock, wrongClockCondition } from './lead/wrongClock.js'
 import { formerFormatCondition } from './log/formerFormat.js'
 import { createStoreMachine, type StoreMachine } from './log/machine.js'
-import type { TunedStore } from './options.js'
+import type { ResolvedStore } from './options.js'
 import { refuseEarlyWrites } from '../../../src/products/store/versions/earlyWrites.js'
 import { RootReducer } from '../../../src/products/store/reduce/rootReducer.js'
 import { decodeEntry } from '../../../src/products/store/log/entry.js'
@@ -34,7 +34,7 @@ import { loadPatches } from '../../base/immerPatches.js'
 /** A Raft server with the state machine of a store, its write path, and its hash checks. */
 export interface ReplicatedStore {
   readonly raft: Raft<Uint8Array, StoreResult>
-  /** The states behind `raft.state$`, with their milestones. */
+  /** The states behind `raft.state$`, with their major changes. */
   readonly state$: ServerStates
   readonly code: AppCode
   readonly machine: StoreMachine
@@ -53,7 +53,7 @@ const dataOwner: DataOwner = { kind: 'Store', isOwn: (command) => decodeEntry(co
 
 export const createReplicatedStore = (
   makeRaft: MakeRaft<Uint8Array, StoreResult>,
-  options: TunedStore,
+  options: ResolvedStore,
   wiring: StoreWiring,
   commandsEnded$: Observable<unknown>,
 ): ReplicatedStore => {
@@ -109,7 +109,7 @@ const replayOf = (state$: ServerStates, { store$, isRestoring }: StoreMachine): 
 type MachineParts = Pick<ReplicatedStore, 'code' | 'machine' | 'trialCache'> & Pick<WriteOptions, 'timed' | 'reducedHere'>
 
 /** The state machine. It reuses what this server has computed already: a trial of a migration, or a reduced batch. */
-const machineOf = (options: TunedStore, { createMachine = createStoreMachine }: StoreWiring): MachineParts => {
+const machineOf = (options: ResolvedStore, { createMachine = createStoreMachine }: StoreWiring): MachineParts => {
   const { slices, version, migrations, commandMigrations, codeMonitor, heap, onTrouble, scheduler } = options
   loadPatches() // Programs give the patches of a store to immer's `applyPatches`.
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }

@@ -23,7 +23,7 @@ import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/produ
 import { isPaused } from '../../../src/products/store/versions/rollout.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { ElectionWaiting } from '../../server/life/electionWaiting.js'
-import { milestonesOf, type ServerStates } from '../../server/life/milestones.js'
+import { majorChangesOf, type ServerStates } from '../../server/life/majorChanges.js'
 import { defaultTuning, type Tuning } from '../../server/options/options.js'
 import type { Raft } from '../../server/contract/raftServer.js'
 import { findUnfilledTypes } from '../../../src/products/store/reduce/defaults.js'
@@ -41,7 +41,7 @@ import { proposeSweeps } from './lead/sweeping.js'
 import { electionGraces } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
 import type { Protocol } from '../../loop/router.js'
-import { storeMilestones } from './log/milestones.js'
+import { majorStoreChanges } from './log/majorChanges.js'
 
 type StoreRaft = Raft<Uint8Array, StoreResult>
 
@@ -101,8 +101,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     scheduler,
   })
   const electionWaiting = new ElectionWaiting(server, scheduler)
-  // The milestones subscribe after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
-  storeMilestones(store$)
+  // This stream subscribes after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
+  majorStoreChanges(store$)
     .pipe(electionGraces())
     .subscribe((graces) => electionWaiting.grant(graces))
 
@@ -110,8 +110,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
 
   const run = (raft: StoreRaft): Observable<string> => {
     raft$.next(raft)
-    const milestone$ = milestonesOf(options.state$)
-    const isCurrent$ = combineLatest([milestone$, store$]).pipe(
+    const major$ = majorChangesOf(options.state$)
+    const isCurrent$ = combineLatest([major$, store$]).pipe(
       changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       shareReplay({ bufferSize: 1, refCount: true }),
     )
@@ -129,7 +129,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       formerFormatWarnings(store$, scheduler),
       ownFieldWarnings(options, store$, scheduler),
       wrongClockWarnings(raft, clock, scheduler),
-      routes(milestone$, store$).pipe(
+      routes(major$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),
       ),
@@ -159,7 +159,7 @@ const hasAppliedFormerTerms = (server: Server): boolean =>
 
 /** A batch waits at its own server during a migration or a former format, so that it can still be withdrawn. */
 const routes = (state$: Observable<Server>, store$: BehaviorSubject<ReplicaState>): Observable<Route | null> =>
-  combineLatest([state$, storeMilestones(store$)]).pipe(
+  combineLatest([state$, majorStoreChanges(store$)]).pipe(
     map(([server, replica]) => {
       const leader = isPaused(replica) || !isWritable(replica) ? null : leaderOf(server)
       return leader === null ? null : { leader, term: server.currentTerm }

@@ -2,7 +2,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { isLoopback } from '../../base/net/interfaces.js'
 import type { HandshakeRejection } from '../../network/tcp/refusal.js'
 import type { ReplicaHealth } from '../health.js'
-import type { TunedReplica } from '../options.js'
+import type { ResolvedReplica } from '../options.js'
 
 /** What decides who may use the command line at a replica. */
 export interface AdminAccess {
@@ -13,7 +13,7 @@ export interface AdminAccess {
 }
 
 export const accessOf = (
-  { id, secret, tls }: Pick<TunedReplica, 'id' | 'secret' | 'tls'>,
+  { id, secret, tls }: Pick<ResolvedReplica, 'id' | 'secret' | 'tls'>,
   { voters, learners }: Pick<ReplicaHealth, 'voters' | 'learners'>,
 ): AdminAccess => ({
   id,

@@ -51,7 +51,7 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   const leaving = new AbortController()
   const { signal } = leaving
   socket.once('close', () => leaving.abort())
-  const patiently = <A>(waiting: Promise<A>): Promise<A> => {
+  const withTimeout = <A>(waiting: Promise<A>): Promise<A> => {
     const deadline = scheduler.schedule(() => socket.destroy(), stallMs)
     return waiting.finally(() => deadline.unsubscribe())
   }
@@ -61,7 +61,7 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   const first = { ...welcome, takesMore: true, slackMs: options.slackMs?.() ?? 0 }
   socket.write(adminFrame(first))
   const frames = framesOf(socket, maxRequestBytes)
-  let request = requestIn(await patiently(frames.next()))
+  let request = requestIn(await withTimeout(frames.next()))
 
   const send = (piece: Uint8Array): void => {
     // A change may remove the member whose certificate asks for it. That caller still learns the end.
@@ -71,7 +71,7 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   const write: Caller['write'] = async (piece) => {
     send(typeof piece === 'string' ? Buffer.from(piece) : piece)
     if (!socket.writable) throw new Error('The caller has left.')
-    if (socket.writableNeedDrain) await patiently(once(socket, 'drain', { signal }))
+    if (socket.writableNeedDrain) await withTimeout(once(socket, 'drain', { signal }))
     await firstValueFrom(timer(0, scheduler))
   }
   const log: Caller['log'] = (action) =>
@@ -88,15 +88,15 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
     const next = frames.next().catch(() => noFrame)
     const ending = await answer()
     if (socket.writable) socket.write(adminFrame(ending))
-    if (socket.writableNeedDrain) await patiently(once(socket, 'drain', { signal }))
-    const frame = await patiently(next)
+    if (socket.writableNeedDrain) await withTimeout(once(socket, 'drain', { signal }))
+    const frame = await withTimeout(next)
     if (frame.done === true) return void socket.destroy()
     request = requestIn(frame)
   }
   await frames.return()
   socket.resume()
   end(await answer())
-  if (!signal.aborted) await patiently(once(socket, 'close'))
+  if (!signal.aborted) await withTimeout(once(socket, 'close'))
 }
 
 const noFrame: IteratorResult<Frame, void> = { done: true, value: undefined }

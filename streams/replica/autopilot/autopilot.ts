@@ -48,7 +48,7 @@ export interface AutopilotOptions extends AutopilotSettings {
 }
 
 /** The server that the autopilot steers. */
-export type Piloted = Drivers['raft'] & {
+export type SteeredRaft = Drivers['raft'] & {
   readonly state$: Observable<Server>
   readonly missingSlices?: (() => ReadonlyArray<string>) | undefined
   /** Brings the lag in its state up to date. */
@@ -61,7 +61,7 @@ export type Piloted = Drivers['raft'] & {
  * decides.
  */
 export class Autopilot {
-  private readonly raft$ = new ReplaySubject<Piloted>(1)
+  private readonly raft$ = new ReplaySubject<SteeredRaft>(1)
   private readonly start$ = new ReplaySubject<Kept>(1)
   private readonly permitted$ = new Subject<string>()
   private readonly held$ = new BehaviorSubject(false)
@@ -110,7 +110,7 @@ export class Autopilot {
     )
 
   /** The network opens when the server is given here and has started, in either order. */
-  steer(raft: Piloted): void {
+  steer(raft: SteeredRaft): void {
     this.raft$.next(raft)
   }
 

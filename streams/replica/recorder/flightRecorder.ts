@@ -69,7 +69,7 @@ type Recorded = Pick<Raft, 'inspect$' | 'stopped$'>
  * server.start()
  */
 export const flightRecorder = (server: Recorded | RecordedMachine, options: FlightRecorderOptions): Observable<string> => {
-  const { failure$, ...tuned } = checked(options, defaults, {
+  const { failure$, ...resolved } = checked(options, defaults, {
     failure$: having('subscribe'),
     directory: text,
     build: text,
@@ -77,7 +77,7 @@ export const flightRecorder = (server: Recorded | RecordedMachine, options: Flig
     scheduler: aScheduler,
   })
   return new Observable((subscriber) => {
-    const recording = new Recording(tuned, (warning) => subscriber.next(warning))
+    const recording = new Recording(resolved, (warning) => subscriber.next(warning))
     // In virtual time, stalls of this process mean nothing.
     if (isRealTime(options.scheduler)) subscriber.add(stall$.subscribe((stall) => recording.noteStall(stall)))
     subscriber.add(failure$.subscribe((text) => recording.noteFailure(text)))

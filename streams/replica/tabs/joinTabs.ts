@@ -24,7 +24,7 @@ import { repeatAfter } from '../../base/rx/repeating.js'
 import type { RaftOptions } from '../../server/options/options.js'
 import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'
-import { founder, names, type TabResources, tabResourcesOf } from './site.js'
+import { founder, names, type TabResources, tabResourcesOf } from './resources.js'
 
 /** The options that `joinTabs` has for the server of this tab. Give all of them to `createRaft` or `createStore`. */
 export type TabOptions = Pick<RaftOptions, 'id' | 'network' | 'storage'> &
@@ -34,7 +34,7 @@ export type TabOptions = Pick<RaftOptions, 'id' | 'network' | 'storage'> &
 export type TabServer = TabRaft | (Pick<TabRaft, 'start' | 'close'> & { readonly raft: TabRaft })
 
 /** A page that draws or loads may keep its server waiting for half a second. */
-const patience = { heartbeatMs: 200, electionTimeoutMs: { min: 1_000, max: 2_000 }, catchUpTimeoutMs: 5_000 }
+const timeouts = { heartbeatMs: 200, electionTimeoutMs: { min: 1_000, max: 2_000 }, catchUpTimeoutMs: 5_000 }
 
 /** A server that has known no leader for so long gets help. */
 const helpAfterMs = 1_500
@@ -63,19 +63,23 @@ const raftOf = (server: TabServer): TabRaft => ('raft' in server ? server.raft :
  */
 export const joinTabs = <S extends TabServer>(site: string, make: (tab: TabOptions) => S): Observable<S> => {
   check({ site, make }, { site: text, make: fn })
-  return joinSite(tabResourcesOf(site), make)
+  return joinWith(tabResourcesOf(site), make)
 }
 
-/** The same on any site, such as one in a test. */
-export const joinSite = <S extends TabServer>(site: TabResources, make: (tab: TabOptions) => S): Observable<S> => {
-  const { network, storage, scheduler } = site
+/** The same with any resources, such as those in a test. */
+export const joinWith = <S extends TabServer>(resources: TabResources, make: (tab: TabOptions) => S): Observable<S> => {
+  const { network, storage, scheduler } = resources
 
   /** Starts the server `id`. `ours` is the one of this tab: null if that is the one. */
   const start = (id: string, ours: TabRaft | null): S => {
-    const server = make({ id, network: network(id), storage: storage(id), scheduler, ...patience })
+    const server = make({ id, network: network(id), storage: storage(id), scheduler, ...timeouts })
     const raft = raftOf(server)
     server.start()
-    const duties$ = [leading(raft, tabs$(site), scheduler), standIns(raft, ours ?? raft), ours === null ? announced(site, id) : EMPTY]
+    const duties$ = [
+      leading(raft, tabs$(resources), scheduler),
+      closedTabs(raft, ours ?? raft),
+      ours === null ? announced(resources, id) : EMPTY,
+    ]
     merge(...duties$)
       .pipe(takeUntil(raft.stopped$))
       .subscribe()
@@ -102,17 +106,20 @@ export const joinSite = <S extends TabServer>(site: TabResources, make: (tab: Ta
     })
 
   /** While `raft` knows no leader, the voters whose tabs are closed run here: their votes and logs may be needed. */
-  const standIns = (raft: TabRaft, ours: TabRaft): Observable<never> =>
+  const closedTabs = (raft: TabRaft, ours: TabRaft): Observable<never> =>
     raft.leader$.pipe(
       distinctUntilChanged(),
       switchMap((leader) => (leader === null ? timer(helpAfterMs, lookMs, scheduler) : EMPTY)),
       withLatestFrom(raft.configuration$),
       mergeMap(([, configuration]) => from(votersOf(configuration))),
-      mergeMap((id) => run(freeNameIn(site.locked, [id]), ours).pipe(takeUntil(removal$(ours, id)))),
+      mergeMap((id) => run(freeNameIn(resources.locked, [id]), ours).pipe(takeUntil(removal$(ours, id)))),
       ignoreElements(),
     )
 
-  const name$ = defer(() => freeNameIn(site.locked, byPreference(site.lastName()))).pipe(repeatAfter(lookMs, scheduler), tap(site.remember))
+  const name$ = defer(() => freeNameIn(resources.locked, byPreference(resources.lastName()))).pipe(
+    repeatAfter(lookMs, scheduler),
+    tap(resources.remember),
+  )
   return run(name$, null)
 }
 

@@ -1,6 +1,6 @@
 import { EMPTY, exhaustMap, ignoreElements, map, merge, type Observable, scan, switchMap, timer } from 'rxjs'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import { names, type TabResources } from './site.js'
+import { names, type TabResources } from './resources.js'
 
 /** The tabs of a site, by the names of their servers. */
 export interface Tabs {

@@ -55,7 +55,7 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   }
   const plannedTransfer = plannedTransferOf(leaver, calls.transfers.transfer)
   const sinks = [
-    wiring.standIn?.aroundProposals(calls.proposals.sink) ?? calls.proposals.sink,
+    wiring.plain?.aroundProposals(calls.proposals.sink) ?? calls.proposals.sink,
     calls.reads.sink,
     withResignations(calls.membership.sink, leaver, calls.transfers.transfer),
     ...leases.sinks,

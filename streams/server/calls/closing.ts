@@ -21,7 +21,7 @@ import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from '../contract/config.js'
 import type { LeaderWork } from '../life/leaderWork.js'
 import type { Lifecycle } from '../life/lifecycle.js'
-import { settle } from '../life/settle.js'
+import { untilIdle } from '../life/untilIdle.js'
 import { drainMsOf, leave, type Leaver } from '../lead/leave.js'
 
 export interface ClosingParts<R> {
@@ -37,7 +37,7 @@ export interface Closing {
   readonly refusesCalls: () => boolean
 }
 
-type Phase = 'serving' | 'finishing' | 'settling' | 'handingOver' | 'lingering'
+type Phase = 'serving' | 'finishing' | 'draining' | 'handingOver' | 'lingering'
 
 /** Unsubscribes from the work for good. */
 export const endOf = (work: LeaderWork): Observable<never> =>
@@ -47,23 +47,23 @@ export const endOf = (work: LeaderWork): Observable<never> =>
   })
 
 /** Lets the calls in flight end, then the work in `whileLeading`, and then the calls of its teardown. */
-export const settleAroundWork = (work: LeaderWork, isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> => {
-  const settle$ = settle(isBusy, scheduler)
+export const untilIdleAroundWork = (work: LeaderWork, isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> => {
+  const idle$ = untilIdle(isBusy, scheduler)
   // A promise gives the last outcome to the work only in a later task.
-  const lastOutcome$ = isMachineClock(scheduler) ? settle(work.isRunning, scheduler).pipe(take(1)) : EMPTY
+  const lastOutcome$ = isMachineClock(scheduler) ? untilIdle(work.isRunning, scheduler).pipe(take(1)) : EMPTY
   return defer(() => {
     work.holdCalls()
-    return concat(settle$, lastOutcome$, endOf(work), settle$)
+    return concat(idle$, lastOutcome$, endOf(work), idle$)
   })
 }
 
 /**
  * The order in which a server closes. Its work gets five seconds, or the `drainMs` of a store, and the commands of a
- * store an election timeout more. Settling gets one election timeout, and the next two stages share another. A lag
+ * store an election timeout more. Draining gets one election timeout, and the next two stages share another. A lag
  * stretches those two timeouts, but only into time that finishing has left.
  *
  *   finish     -^--|               the work and the runs of jobs end (lead/leave.ts), and then a store's commands
- *   settle     ----^--|            the own and the forwarded calls in flight end side by side, and then all work
+ *   drain      ----^--|            the own and the forwarded calls in flight end side by side, and then all work
  *   hand over  -------^--|         a leader spares the others an election timeout (thesis §3.10)
  *   linger     ----------^--|      a voter stays for the last commands of others that close too
  *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
@@ -88,18 +88,18 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lif
       phase = next
       return begin()
     })
-  const settling$ = new Subject<void>()
-  const settle$ = enter('settling', () => {
-    settling$.next()
+  const draining$ = new Subject<void>()
+  const idle$ = enter('draining', () => {
+    draining$.next()
     holding.announce(purpose)
-    return settleAroundWork(work, isBusy, scheduler)
+    return untilIdleAroundWork(work, isBusy, scheduler)
   })
   const leave$ = enter('finishing', () => {
     // A store is ready until it refuses commands.
     if (wiring.store === undefined) conditions.follow(closingCondition(id))
     work.finish(scheduler.now() + drainMsOf(wiring) + (wiring.store === undefined ? 0 : calmMs))
-    const calls$ = concat(wiring.store?.commandsEnded$ ?? EMPTY, settle$)
-    return concat(leave(leaver, purpose, calls$).pipe(takeUntil(settling$.pipe(switchMap(() => timeout(2))))), endOf(work))
+    const calls$ = concat(wiring.store?.commandsEnded$ ?? EMPTY, idle$)
+    return concat(leave(leaver, purpose, calls$).pipe(takeUntil(draining$.pipe(switchMap(() => timeout(2))))), endOf(work))
   })
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
@@ -107,7 +107,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaver, lif
   const leadsStore = (): boolean => wiring.store !== undefined && isLeader()
   return {
     // During the hand-over, Raft refuses proposals itself, and names the successor.
-    refusesCalls: () => (phase === 'settling' && !work.isTearingDown) || (phase === 'lingering' && !leadsStore()),
+    refusesCalls: () => (phase === 'draining' && !work.isTearingDown) || (phase === 'lingering' && !leadsStore()),
     close: () => {
       if (phase !== 'serving') return
       concat(leave$, concat(handOver$, linger$).pipe(takeUntil(timeout(1)))).subscribe({ complete: () => lifecycle.close() })

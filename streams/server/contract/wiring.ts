@@ -17,7 +17,7 @@ import type { DataOwner } from './foreignData.js'
 import type { LagWatch } from '../life/lagWatch.js'
 import type { LeaderWork } from '../life/leaderWork.js'
 import type { KeyMetrics } from '../metrics/metrics.js'
-import type { ServerStates } from '../life/milestones.js'
+import type { ServerStates } from '../life/majorChanges.js'
 import type { RaftOptions, Tuning } from '../options/options.js'
 import type { Raft } from './raftServer.js'
 import type { Warn } from '../life/warnings.js'
@@ -67,8 +67,8 @@ export interface Wiring extends SharedWiring {
   /** A scan and a store have idempotency keys. */
   readonly keyMetrics?: () => KeyMetrics
   readonly scan?: ScanWiring
-  /** Wraps two sinks of a server without a `scanMachine`: see `withStandIn`. */
-  readonly standIn?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }
+  /** Wraps two sinks of a server without a `scanMachine`: see `withPlainVoter`. */
+  readonly plain?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }
   /** The protocols that this kind of server runs beside those of every server. */
   readonly protocols?: ReadonlyArray<Protocol>
   /** True: terms are counted as in the paper, also with an incarnation. Marbles name their terms, so they set this. */

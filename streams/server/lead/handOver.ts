@@ -16,7 +16,7 @@ export interface HandOver {
   readonly run: (transfer: PlannedTransfer) => Observable<never>
 }
 
-/** Lets a leader choose a successor that can serve, and hand over by itself while it is unwell. Every server has it. */
+/** Lets a leader choose a successor that can serve, and hand over while it is unhealthy. Every server has it. */
 export const handOverOf = (context: ServerContext): HandOver => {
   const { state$, conditions, tuning, scheduler, warn, wiring } = context
   const { reporting, takeOver, observedRank = () => ranks.wanted } = wiring.handOver ?? {}
@@ -31,7 +31,7 @@ export const handOverOf = (context: ServerContext): HandOver => {
     tap(({ message }) => wiring.handOver && warn(message)),
   )
   const run = (transfer: PlannedTransfer): Observable<never> => {
-    const mustStay$ = conditions.all$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
+    const mustStay$ = conditions.all$.pipe(handingOver({ state$, major$: state$.major$, fitnessOf, transfer, scheduler }))
     return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
   }
   const successor = (): NodeId | null => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null)
@@ -40,5 +40,5 @@ export const handOverOf = (context: ServerContext): HandOver => {
 
 const noSuccessor: Condition = {
   _tag: 'NoSuccessor',
-  message: 'This server is unwell and still leads, because no other voter can take over. Mend it, or start or mend another voter.',
+  message: 'This server is unhealthy and still leads, because no other voter can take over. Mend it, or start or mend another voter.',
 }

@@ -22,10 +22,10 @@ import { changesOf } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 
 export interface HandingOverOptions {
-  /** Replays the last. Only an unwell leader follows it, so a healthy server pays nothing for each step. */
+  /** Replays the last. Only an unhealthy leader follows it, so a healthy server pays nothing for each step. */
   readonly state$: Observable<Server>
   /** The states with another role or leader. Replays the last. */
-  readonly milestone$: Observable<Server>
+  readonly major$: Observable<Server>
   readonly fitnessOf: (id: NodeId) => Fitness
   /** Completes when the transfer has ended, with any outcome. */
   readonly transfer: (to: NodeId, isUrgent: boolean) => Observable<unknown>
@@ -41,7 +41,7 @@ export interface HandingOverOptions {
  *   transfers   -2---3---- 2s 2     to each voter at once, and again after a pause
  */
 export const handingOver =
-  ({ state$, milestone$, fitnessOf, transfer, scheduler }: HandingOverOptions): OperatorFunction<ReadonlyArray<Condition>, boolean> =>
+  ({ state$, major$, fitnessOf, transfer, scheduler }: HandingOverOptions): OperatorFunction<ReadonlyArray<Condition>, boolean> =>
   (conditions$) =>
     defer(() => {
       const phase$ = new Subject<HandOverPhase>()
@@ -57,7 +57,7 @@ export const handingOver =
       return merge(
         turnEnd$,
         transferEnd$,
-        milestone$.pipe(map((server): HandOverEvent => ({ _tag: 'Moved', server }))),
+        major$.pipe(map((server): HandOverEvent => ({ _tag: 'Moved', server }))),
         conditions$.pipe(map((conditions): HandOverEvent => ({ _tag: 'Conditions', conditions }))),
       ).pipe(
         transitions((state, event) => [stepHandOver(state, event, { fitnessOf, now: scheduler.now() }), []], noHandOver),

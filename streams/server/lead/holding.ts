@@ -13,7 +13,7 @@ import type { Protocol } from '../../loop/router.js'
 import type { ServerConfig } from '../contract/config.js'
 import type { ServerContext, Transfer } from '../contract/wiring.js'
 import { runProtocol } from '../life/runProtocol.js'
-import { settle } from '../life/settle.js'
+import { untilIdle } from '../life/untilIdle.js'
 
 /** How all servers hold their proposals while the leader leaves (src/raft/beside/leaving.ts). */
 export interface Holding extends Protocol {
@@ -64,7 +64,7 @@ const createHolding = (context: ServerContext): Holding => {
         dispatch({ _tag: 'Begun', purpose })
         return of(answer)
       })
-      return concat(settle(mustWait, scheduler).pipe(ignoreElements()), begin$)
+      return concat(untilIdle(mustWait, scheduler).pipe(ignoreElements()), begin$)
     },
     endTransfer: (purpose) => void dispatch({ _tag: 'TransferEnded', purpose }),
     afterRefusal: (transfer) =>

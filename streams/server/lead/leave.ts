@@ -2,7 +2,7 @@ import { concat, defer, EMPTY, ignoreElements, type Observable, takeUntil, timer
 import type { LeavingAnswer, Purpose } from '../../../src/raft/beside/leaving.js'
 import type { ServerContext, Wiring } from '../contract/wiring.js'
 import type { LeaderWork } from '../life/leaderWork.js'
-import { settle } from '../life/settle.js'
+import { untilIdle } from '../life/untilIdle.js'
 import type { Holding } from './holding.js'
 
 /** A server that may leave the lead. */
@@ -37,7 +37,7 @@ export const leave = (
   isUrgent = false,
 ): Observable<LeavingAnswer> => {
   const leaderWork$ = defer(() => {
-    if (purpose._tag === 'Close') return settle(work.isAwaited, scheduler)
+    if (purpose._tag === 'Close') return untilIdle(work.isAwaited, scheduler)
     work.pause(purpose)
     return EMPTY
   })

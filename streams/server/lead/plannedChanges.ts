@@ -14,18 +14,18 @@ import { leave, type Leaver } from './leave.js'
 /* A transfer and a resignation reach Raft when the leader is ready to leave. If Raft refuses, its work begins again. */
 
 /** The longest wait for the bound calls. */
-const settleMs = 5_000
+const maxWaitMs = 5_000
 
 /**
  * A call that is bound to this term would fail at the next leader, which other calls may reach. Completes when the
- * bound calls have ended, or none has ended for an election timeout, as at an unwell leader.
+ * bound calls have ended, or none has ended for an election timeout, as at an unhealthy leader.
  */
 const boundCalls = ({ work, state$, scheduler }: Leaver): Observable<unknown> =>
   defer(() =>
     work.boundCalls$.pipe(
       takeWhile((count) => count > 0),
       timeout({ each: timeoutsOf(state$.value!).max, with: () => EMPTY, scheduler }),
-      takeUntil(timer(settleMs, scheduler)),
+      takeUntil(timer(maxWaitMs, scheduler)),
     ),
   )
 

@@ -8,7 +8,7 @@ import { messageByteLength } from '../../wire/message.js'
 import { runProtocol } from '../life/runProtocol.js'
 import type { ServerContext } from '../contract/wiring.js'
 
-/** Shows `takeOverProtocol` the traffic between this server and its leader, and hides a deserted leader from Raft. */
+/** Shows `takeOverProtocol` the traffic between this server and its leader, and hides an ignored leader from Raft. */
 export const takingOver = (context: ServerContext): Protocol => {
   const { state$, conditions, scheduler, warn, wiring } = context
   const condition$ = new Subject<Condition | null>()
@@ -29,7 +29,7 @@ export const takingOver = (context: ServerContext): Protocol => {
       if (isLeader(message.to)) takeOver.dispatch({ _tag: 'Sent', bytes: messageByteLength(message) })
     },
     ignores: (event) => {
-      const sender = takeOver.state().deserted && senderOf(event)
+      const sender = takeOver.state().ignored && senderOf(event)
       const tag = event._tag === 'Received' ? event.message._tag : null
       return sender !== null && isIgnored(takeOver.state(), sender, tag, { server: state$.value!, now: scheduler.now() })
     },

@@ -31,7 +31,7 @@ type Stage =
   /** `closing$` has emitted. No work begins, and all calls are served. */
   | { readonly _tag: 'Finishing' }
   /** The calls in flight end, and the work gets their outcomes. New calls are held, so that it sees no refusal. */
-  | { readonly _tag: 'Settling'; readonly held: Refuse[] }
+  | { readonly _tag: 'Draining'; readonly held: Refuse[] }
   /** The work is being unsubscribed. The calls of its teardown are served. */
   | { readonly _tag: 'TearingDown' }
   | { readonly _tag: 'Ended' }
@@ -164,13 +164,13 @@ export class LeaderWork {
   }
 
   holdCalls(): void {
-    if (this.#stage$.value._tag === 'Finishing') this.#stage$.next({ _tag: 'Settling', held: [] })
+    if (this.#stage$.value._tag === 'Finishing') this.#stage$.next({ _tag: 'Draining', held: [] })
   }
 
   /** Refuses a call as soon as the work cannot see that. */
   refuse(refuse: Refuse): void {
     const stage = this.#stage$.value
-    if (stage._tag !== 'Settling' || !this.isRunning()) refuse()
+    if (stage._tag !== 'Draining' || !this.isRunning()) refuse()
     else if (stage.held.push(refuse) > maxHeldCalls) this.end()
   }
 
@@ -180,7 +180,7 @@ export class LeaderWork {
     if (stage._tag === 'TearingDown' || stage._tag === 'Ended') return
     this.#stage$.next({ _tag: 'TearingDown' })
     this.#stage$.next({ _tag: 'Ended' })
-    if (stage._tag === 'Settling') for (const refuse of stage.held) refuse()
+    if (stage._tag === 'Draining') for (const refuse of stage.held) refuse()
   }
 
   /** Emits once, as soon as the stage is such. */

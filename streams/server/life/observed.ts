@@ -9,7 +9,7 @@ import { changesOf, Hot } from '../../base/rx/hotInternals.js'
 import type { RunningStorage } from '../../storage/runningStorage.js'
 import { LeaderWork } from './leaderWork.js'
 import { counting } from '../metrics/metrics.js'
-import { ServerStates } from './milestones.js'
+import { ServerStates } from './majorChanges.js'
 import { RefusedCopies } from './refusedCopies.js'
 
 /** The facts that the other servers get with each run. */
@@ -40,8 +40,8 @@ export class Observed {
     readonly work = new LeaderWork(),
   ) {
     this.copies = new RefusedCopies(scheduler)
-    this.configuration$ = state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
-    this.lastRuns$ = state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
+    this.configuration$ = state$.major$.pipe(changesOf(({ log }) => log.configuration))
+    this.lastRuns$ = state$.major$.pipe(changesOf(({ lastRuns }) => lastRuns))
   }
 
   /** The facts that the network needs. */

@@ -47,7 +47,7 @@ export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Loca
   const hung = watchHungMachine(config)
   return {
     sinks: [
-      wiring.standIn?.aroundSnapshots(policy.sink) ?? policy.sink,
+      wiring.plain?.aroundSnapshots(policy.sink) ?? policy.sink,
       lastRuns({ storage: () => observed.openStorage!, scheduler }),
       machine.sink,
       hung.sink,

@@ -5,7 +5,7 @@ import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import type { LogBase } from '../../../src/raft/state/log.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Identity } from './identity.js'
-import type { Keep } from './keeper.js'
+import type { PayloadPool } from './payloadPool.js'
 import { decodeSegmentHeader, readHardState, readIndex, readPacked, readPointer } from './payload.js'
 import { type LogRecord, u48Bytes } from './record.js'
 
@@ -52,7 +52,7 @@ export const applyHeader = (
 }
 
 /** Applies a record after a header. `keep` copies a payload out of the segment. */
-export const applyRecord = (state: State | null, { kind, payload }: LogRecord, keep: Keep): State | string => {
+export const applyRecord = (state: State | null, { kind, payload }: LogRecord, keep: PayloadPool): State | string => {
   if (state === null) return 'there is no header before it'
   const { log } = state
   switch (kind) {

@@ -9,7 +9,7 @@ import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { handlesOn } from './handles.js'
 import type { Identity } from './identity.js'
 import { lastly } from './lastly.js'
-import { begin, makeEmpty, vouch } from './newDirectory.js'
+import { begin, makeEmpty, writeIdentity } from './newDirectory.js'
 import { randomHex } from './randomHex.js'
 
 /** The contents of a new data directory. */
@@ -53,7 +53,7 @@ export const makeDirectory = (
     return concat(
       makeEmpty(handles, directory),
       begin(handles, directory, identity, configuration),
-      vouch(handles, directory, identity),
+      writeIdentity(handles, directory, identity),
       of(identity),
     ).pipe(lastly(() => handles.release()))
   })

@@ -11,7 +11,7 @@ import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { type Handles, readWhole } from './handles.js'
 import { identityIn } from './identity.js'
 import { clusterFile, isBesideData } from './layout.js'
-import { begin, makeParents, vouch } from './newDirectory.js'
+import { begin, makeParents, writeIdentity } from './newDirectory.js'
 import { replaceFile } from './replaceFile.js'
 import { using } from './textFile.js'
 
@@ -88,7 +88,7 @@ export const ensureDirectory = (
         from(left).pipe(concatMap(remove), ignoreElements(), whileReading(directory)),
         write(handles, directory, noCluster),
         begin(handles, directory, identity, noMembers),
-        vouch(handles, directory, identity),
+        writeIdentity(handles, directory, identity),
       )
     }
     const make$ = unlessMade((found) => recordIn(handles, directory).pipe(mergeMap((record) => make(found, record))))

@@ -36,9 +36,9 @@ const maxSegmentBytes = 2 ** 30
  * createRaft({ id: 'n1', network, storage: diskStorage('./data/n1', { id: 'n1' }) })
  */
 export const diskStorage = (directory: string, options: DiskOptions = {}): DiskStorage & HostStorage => {
-  const tuned = checked(options, { segmentBytes: 64 << 20, growBytes: 1 << 20 }, checks)
+  const resolved = checked(options, { segmentBytes: 64 << 20, growBytes: 1 << 20 }, checks)
   const lock = new DirectoryLock(directory)
-  const groups = new GroupDirectories(lock, tuned)
+  const groups = new GroupDirectories(lock, resolved)
   const open = (): Observable<OpenDisk> => groups.openFirst()
   return {
     open,

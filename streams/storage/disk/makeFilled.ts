@@ -1,11 +1,11 @@
 import { concat, defer, finalize, mergeMap, type Observable, of } from 'rxjs'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
-import { openUnvouched, type OpenDisk } from './openDirectory.js'
+import { openWithoutIdentity, type OpenDisk } from './openDirectory.js'
 import type { FileSystem } from './fileSystem.js'
 import { handlesOn } from './handles.js'
 import type { Identity } from './identity.js'
 import { lastly } from './lastly.js'
-import { begin, makeEmpty, vouch } from './newDirectory.js'
+import { begin, makeEmpty, writeIdentity } from './newDirectory.js'
 
 /**
  * Makes the data directory of a new cluster that does not begin empty. `fill` writes into it, and the identity file is
@@ -20,14 +20,14 @@ export const makeFilled = (
 ): Observable<Identity> =>
   defer(() => {
     const handles = handlesOn(fileSystem)
-    const filled = defer(() => openUnvouched(directory, identity, fileSystem)).pipe(
+    const filled = defer(() => openWithoutIdentity(directory, identity, fileSystem)).pipe(
       mergeMap((disk) => fill(disk).pipe(lastly(() => disk.close()))),
     )
     return concat(
       makeEmpty(handles, directory),
       begin(handles, directory, identity, configuration),
       filled,
-      vouch(handles, directory, identity),
+      writeIdentity(handles, directory, identity),
       of(identity),
     ).pipe(
       lastly(() => handles.release()),

@@ -71,7 +71,7 @@ export const begin = (handles: Handles, directory: string, identity: Identity, c
 }
 
 /** Step 3 writes the identity file, and its second copy. */
-export const vouch = (handles: Handles, directory: string, identity: Identity): Observable<never> => {
+export const writeIdentity = (handles: Handles, directory: string, identity: Identity): Observable<never> => {
   const temporary = newIdentityFile(directory)
   return concat(
     writeFile(handles, temporary, encodeIdentity(identity)),

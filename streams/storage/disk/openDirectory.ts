@@ -107,7 +107,7 @@ export interface OpenDisk extends OpenStorage {
 type Opening = DiskOptions & { readonly waits?: boolean }
 
 /** Opens a directory that is being made. It has no identity file yet, so `identity` is given. */
-export const openUnvouched = (directory: string, identity: Identity, fileSystem: FileSystem): Observable<OpenDisk> =>
+export const openWithoutIdentity = (directory: string, identity: Identity, fileSystem: FileSystem): Observable<OpenDisk> =>
   openWith(
     { directory, group: identity.group ?? 0, lock: new DirectoryLock(directory) },
     () => of(identity),

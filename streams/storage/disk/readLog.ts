@@ -8,7 +8,7 @@ import { corrupt, whileReading } from './errors.js'
 import { unsupported } from './formats.js'
 import { type Handles, readStart, sizeOf } from './handles.js'
 import type { Identity } from './identity.js'
-import { type Keep, keeper } from './keeper.js'
+import { type PayloadPool, createPayloadPool } from './payloadPool.js'
 import { segmentFile, segmentsAmong } from './layout.js'
 import { decodeSegmentHeader } from './payload.js'
 import { readRecord } from './record.js'
@@ -58,7 +58,7 @@ export const readLog = (
   durable: number,
 ): Observable<LogEnd> => {
   const snapshotIndex$ = segments.length === 1 ? of(0) : readSnapshotIndex(handles, segmentFile(directory, segments.at(-1)!))
-  return snapshotIndex$.pipe(mergeMap((index) => readSegments(handles, directory, identity, segments, durable, keeper(index))))
+  return snapshotIndex$.pipe(mergeMap((index) => readSegments(handles, directory, identity, segments, durable, createPayloadPool(index))))
 }
 
 /** The index of the snapshot that a segment's header names. It is 0 for a damaged header, which is judged later. */
@@ -75,7 +75,7 @@ const readSegments = (
   identity: Identity,
   segments: ReadonlyArray<number>,
   durable: number,
-  keep: Keep,
+  keep: PayloadPool,
 ): Observable<LogEnd> => {
   const read = (segment: number, whole: Replayed | null): Observable<ReadSegment> => {
     const isLast = segment === segments[segments.length - 1]
@@ -119,7 +119,13 @@ const replayBytes = 128 << 10
  * Reads block by block, so that other work gets a turn between two blocks. `durable` is null if another segment
  * follows.
  */
-const readSegment = (handles: Handles, path: string, start: SegmentProgress, keep: Keep, durable: number | null): Observable<ReadSegment> =>
+const readSegment = (
+  handles: Handles,
+  path: string,
+  start: SegmentProgress,
+  keep: PayloadPool,
+  durable: number | null,
+): Observable<ReadSegment> =>
   handles.openDurable(path, constants.O_RDWR).pipe(
     mergeMap((fd) => sizeOf(handles, fd).pipe(map((size) => ({ fd, bytes: Buffer.allocUnsafeSlow(size) })))),
     mergeMap(({ fd, bytes }) =>

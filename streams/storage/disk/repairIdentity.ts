@@ -1,14 +1,14 @@
 import { catchError, concat, defer, EMPTY, ignoreElements, mergeMap, type Observable, of, throwError } from 'rxjs'
 import { NodeId } from '../../../src/raft/ids.js'
 import { refuse } from '../refuse.js'
-import { openUnvouched } from './openDirectory.js'
+import { openWithoutIdentity } from './openDirectory.js'
 import { corrupt, hasCode, whileReading, whileWriting } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { type Handles, handlesOn, readWhole } from './handles.js'
 import { type Identity, identityIn } from './identity.js'
 import { lastly } from './lastly.js'
 import { newIdentityFile, segmentFile, segmentsAmong } from './layout.js'
-import { vouch } from './newDirectory.js'
+import { writeIdentity } from './newDirectory.js'
 import { decodeSegmentHeader } from './payload.js'
 import { readRecord } from './record.js'
 import { headerOrigin } from './replay.js'
@@ -25,10 +25,10 @@ export const repairIdentity = (directory: string, fileSystem: FileSystem = nodeF
   defer(() => {
     const handles = handlesOn(fileSystem)
     const write = (identity: Identity): Observable<Identity> =>
-      concat(forgetUnfinished(handles, directory), vouch(handles, directory, identity), of(identity))
+      concat(forgetUnfinished(handles, directory), writeIdentity(handles, directory, identity), of(identity))
     return concat(mustBeThere(handles, directory), ownerOfLog(handles, directory)).pipe(
       mergeMap((identity) =>
-        openUnvouched(directory, identity, fileSystem).pipe(mergeMap((disk) => write(identity).pipe(lastly(() => disk.close())))),
+        openWithoutIdentity(directory, identity, fileSystem).pipe(mergeMap((disk) => write(identity).pipe(lastly(() => disk.close())))),
       ),
       lastly(() => handles.release()),
     )

@@ -3,7 +3,7 @@ import { type LogIndex, logIndex, maxIndex } from '../../../src/raft/ids.js'
 import { applyHeader, applyRecord, type State } from './apply.js'
 import { madeLater } from './formats.js'
 import { type Identity, namesOf } from './identity.js'
-import type { Keep } from './keeper.js'
+import type { PayloadPool } from './payloadPool.js'
 import { findLaterWrite, originOf, readRecord } from './record.js'
 
 /* Turns the bytes of segments into the state that a server starts with. Pure: recover.ts reads the bytes. */
@@ -59,7 +59,7 @@ export const headerOrigin = originOf(['rxraft log'])
  * Reads further while good records follow. `bytes` is the part of the segment that was read so far, from its start.
  * `keep` copies a payload out of it.
  */
-export const replay = (bytes: Buffer, progress: SegmentProgress, keep: Keep): either.Either<Damage, SegmentProgress> => {
+export const replay = (bytes: Buffer, progress: SegmentProgress, keep: PayloadPool): either.Either<Damage, SegmentProgress> => {
   const origin = segmentOrigin(progress.identity, progress.segment)
   let { whole, wholeFrom, wholeTo, state, at, highest } = progress
   for (;;) {

@@ -16,15 +16,15 @@ export class MemorySnapshots {
   }
 
   /**
-   * `settle` is the stream that a piece must pass before it counts as stored. It stands for a slow, failing or full
+   * `write` is the stream that a piece must pass before it counts as stored. It stands for a slow, failing or full
    * disk.
    */
-  open(settle: () => Observable<never>): SnapshotStorage {
+  open(write: () => Observable<never>): SnapshotStorage {
     return {
       store: (piece) =>
         defer(() => {
           this.keep(piece)
-          return settle()
+          return write()
         }),
       read: (ref, offset, maxBytes) => defer(() => of(this.read(ref, offset, maxBytes))),
       discard: (refs) =>

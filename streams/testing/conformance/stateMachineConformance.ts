@@ -16,19 +16,19 @@ import { done } from './use.js'
  *   stateMachineConformance(it, { make, commands: ['a', 'b', 'c'], look: '?' })
  */
 export const stateMachineConformance = <C>(it: TestIt, options: StateMachineConformance<C>): void => {
-  const tuned = checked(options, { limitMs: 10_000 }, { make: fn, commands: list(anything), look: anything, limitMs: whole() })
+  const resolved = checked(options, { limitMs: 10_000 }, { make: fn, commands: list(anything), look: anything, limitMs: whole() })
   for (const [sentence, run] of Object.entries(everyStateMachine)) {
     it(
       sentence,
       async () => {
-        const trial = await tuned.make()
+        const trial = await resolved.make()
         try {
-          await inTime(() => run({ ...tuned, ...trial }), tuned.limitMs, undefined)
+          await inTime(() => run({ ...resolved, ...trial }), resolved.limitMs, undefined)
         } finally {
           if (trial.end !== undefined) await done(trial.end())
         }
       },
-      timeoutFor(tuned.limitMs),
+      timeoutFor(resolved.limitMs),
     )
   }
 }

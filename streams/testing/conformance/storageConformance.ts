@@ -68,8 +68,8 @@ const checks = {
  * storageConformance(it, { make, hasIncarnation: false, survivesPowerLoss: false })
  */
 export const storageConformance = (it: TestIt, options: StorageConformance): void => {
-  const tuned = checked(options, { limitMs: 4_000 }, checks)
-  const { make, hasIncarnation, survivesPowerLoss: survives, losingPower, failing, damaged, limitMs } = tuned
+  const resolved = checked(options, { limitMs: 4_000 }, checks)
+  const { make, hasIncarnation, survivesPowerLoss: survives, losingPower, failing, damaged, limitMs } = resolved
   if (survives && losingPower === undefined) throw new InvalidOption('losingPower', 'is needed to prove survivesPowerLoss')
 
   const test = <Trial extends StorageTrial>(sentence: string, made: Made<Trial>, run: (use: StorageUse<Trial>) => Promise<void>): unknown =>

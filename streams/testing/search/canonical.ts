@@ -1,7 +1,7 @@
 import type { Tables } from './tables.js'
 
 /**
- * A state of the search as numbers: a site for each server, the messages in flight (0: none), the used part of the
+ * A state of the search as numbers: a host for each server, the messages in flight (0: none), the used part of the
  * bounds, and the history.
  */
 export type StateNumbers = Int32Array
@@ -21,8 +21,8 @@ export class Canonical {
   }
 
   /**
-   * Puts the sites of `state` into their canonical order, and returns the permutation that did it. Among the orders
-   * that agree with the colors of the sites, it is the one with the smallest numbers.
+   * Puts the hosts of `state` into their canonical order, and returns the permutation that did it. Among the orders
+   * that agree with the colors of the hosts, it is the one with the smallest numbers.
    */
   rename(state: StateNumbers): number {
     const { renamed, least, servers, tables } = this
@@ -33,7 +33,7 @@ export class Canonical {
     for (let p = 0; p < permutations.length; p++) {
       const to = permutations[p]!
       if (!this.isOrdered(state, to)) continue
-      for (let i = 0; i < servers; i++) renamed[to[i]!] = tables.renamedSite(p, state[i]!)
+      for (let i = 0; i < servers; i++) renamed[to[i]!] = tables.renamedHost(p, state[i]!)
       for (let i = servers; i < end; i++) renamed[i] = state[i] === 0 ? 0 : tables.renamedMessage(p, state[i]!)
       sort(renamed, servers, end)
       renamed[end] = state[end]!

@@ -3,21 +3,21 @@ import { after, type NodeId, type Term } from '../../../src/raft/ids.js'
 import { printServer } from '../../../src/raft/print.js'
 import { type ClusterHistory, clusterProperties } from '../properties.js'
 import { keyOfEntry, renamedEntry, type Renaming } from './messages.js'
-import { keyOfLog, type Site } from './site.js'
+import { keyOfLog, type Host } from './host.js'
 
 /* The part of the past that the properties of Figure 3 need. It belongs to a state of the search. */
 
 export const noHistory: ClusterHistory = { leaders: new Map(), committed: new Map() }
 
 /** Checks every property, then remembers the present facts. Returns the same history where nothing is new. */
-export const observed = (history: ClusterHistory, sites: ReadonlyArray<Site>): ClusterHistory => {
-  const cluster = sites.map(({ server, disk }) => ({ id: server.id, server, disk }))
+export const observed = (history: ClusterHistory, hosts: ReadonlyArray<Host>): ClusterHistory => {
+  const cluster = hosts.map(({ server, disk }) => ({ id: server.id, server, disk }))
   for (const { name, holds } of clusterProperties) {
-    if (!holds(cluster, history)) throw new InvariantViolation(name, sites.map(({ server }) => printServer(server)).join('\n'))
+    if (!holds(cluster, history)) throw new InvariantViolation(name, hosts.map(({ server }) => printServer(server)).join('\n'))
   }
   const leaders = new Map<Term, NodeId>(history.leaders)
   const committed = new Map(history.committed)
-  for (const { id, role, currentTerm, commitIndex, log } of sites.map(({ server }) => server)) {
+  for (const { id, role, currentTerm, commitIndex, log } of hosts.map(({ server }) => server)) {
     if (role._tag === 'Leader') leaders.set(currentTerm, id)
     for (let index = commitIndex; index > log.base.index && !committed.has(index); index = after(index, -1))
       committed.set(index, { entry: log.at(index)!, inTerm: currentTerm })
@@ -38,6 +38,6 @@ export const renamedHistory = ({ leaders, committed }: ClusterHistory, to: Renam
   committed: new Map([...committed].map(([index, known]) => [index, { ...known, entry: renamedEntry(known.entry, to) }])),
 })
 
-/** The facts of a site that the properties look at. */
-export const viewOf = ({ server: { role, currentTerm, commitIndex, log }, disk }: Site): string =>
+/** The facts of a host that the properties look at. */
+export const viewOf = ({ server: { role, currentTerm, commitIndex, log }, disk }: Host): string =>
   `${role._tag === 'Leader'} ${currentTerm} ${commitIndex} ${keyOfLog(log)} ${keyOfLog(disk.log)}`

@@ -8,7 +8,7 @@ import { type MoveKind, pack, type SearchBounds, unpack, type Used } from './bou
 import { Canonical, sort, type StateNumbers } from './canonical.js'
 import { eachLoss } from './loss.js'
 import type { Outlook } from './spent.js'
-import { type SiteOptions, stepSite } from './siteStep.js'
+import { type HostOptions, stepHost } from './hostStep.js'
 import { type MoveOutcome, Tables } from './tables.js'
 
 /** A move, as numbers. During `visit`, it is the move that leads to the new state. */
@@ -22,7 +22,7 @@ export interface Move {
   permutation: number
 }
 
-export interface ExploreOptions extends SiteOptions {
+export interface ExploreOptions extends HostOptions {
   readonly bounds: SearchBounds
   readonly settings: Settings
   /** True: states that differ only in the names of the servers count as one. */
@@ -60,12 +60,12 @@ export class Successors {
   initial(): StateNumbers {
     const { ids, tables, stride, options } = this
     const disk = fresh(logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly(ids) }))
-    const sites = ids.map((id) => {
-      const site = { server: restart(id, options.settings, disk), disk, unsynced: [], waiting: [], flushDue: false }
-      return tables.site(stepSite(site, { _tag: 'Crashes', survive: 0 }, options).site)
+    const hosts = ids.map((id) => {
+      const host = { server: restart(id, options.settings, disk), disk, unsynced: [], waiting: [], flushDue: false }
+      return tables.host(stepHost(host, { _tag: 'Crashes', survive: 0 }, options).host)
     })
     const state = new Int32Array(stride)
-    state.set(sites)
+    state.set(hosts)
     state[stride - 1] = 1
     return state
   }
@@ -80,20 +80,20 @@ export class Successors {
     this.onState = visit
     const used = unpack(states[at + this.stride - 2]!)
     for (let server = 0; server < servers; server++) {
-      const site = states[at + server]!
-      const { server: now, unsynced, flushDue } = tables.sites.at(site)
+      const host = states[at + server]!
+      const { server: now, unsynced, flushDue } = tables.hosts.at(host)
       const act = (kind: MoveKind, argument: number, using: Used = used): void => {
         move.kind = kind
         move.server = server
         move.argument = argument
-        this.happens(states, at, tables.outcome(site, kind, argument), using, -1)
+        this.happens(states, at, tables.outcome(host, kind, argument), using, -1)
       }
       if (now.role._tag === 'Leader') {
         if (used.heartbeats < bounds.heartbeats) act('heartbeat', 0, { ...used, heartbeats: used.heartbeats + 1 })
         if (used.changes < bounds.changes) {
           // Skip a change that is refused: it leaves the leader as it was.
           for (let removed = 0; removed < servers; removed++)
-            if (tables.outcome(site, 'change', removed).site !== site) act('change', removed, { ...used, changes: used.changes + 1 })
+            if (tables.outcome(host, 'change', removed).host !== host) act('change', removed, { ...used, changes: used.changes + 1 })
         }
         if (used.entries < bounds.entries) act('propose', used.entries + 1, { ...used, entries: used.entries + 1 })
       } else if (now.currentTerm < bounds.terms && (now.role._tag !== 'PreCandidate' || now.role.votes.length === 0)) {
@@ -106,16 +106,16 @@ export class Successors {
         for (let survive = 0; survive <= unsynced.length; survive++) act('crash', survive, { ...used, crashes: used.crashes + 1 })
       }
     }
-    const sites = states.subarray(at, at + servers)
+    const hosts = states.subarray(at, at + servers)
     for (let slot = servers; slot < servers + bounds.messages; slot++) {
       const message = states[at + slot]!
       // Equal messages stand side by side, because they are sorted: deliver only one of them.
       if (message === 0 || (slot > servers && states[at + slot - 1] === message)) continue
       const server = tables.receiver(message)
-      const site = states[at + server]!
-      const outcome = tables.outcome(site, 'deliver', message)
+      const host = states[at + server]!
+      const outcome = tables.outcome(host, 'deliver', message)
       // Skip a message that changes nothing: all that can follow without it can follow with it.
-      if (forget && tables.leadsNowhere(site, outcome, sites, this.outlook(used))) continue
+      if (forget && tables.leadsNowhere(host, outcome, hosts, this.outlook(used))) continue
       move.kind = 'deliver'
       move.server = server
       move.argument = message
@@ -145,7 +145,7 @@ export class Successors {
     if (outcome.violation !== null) throw outcome.violation
     for (let i = 0; i < servers; i++) next[i] = states[at + i]!
     const before = next[move.server]!
-    next[move.server] = outcome.site
+    next[move.server] = outcome.host
     shorten(pool, 0)
     for (let slot = servers; slot < stride - 2; slot++) {
       let message = states[at + slot]!
@@ -155,11 +155,11 @@ export class Successors {
     }
     for (const renumbering of outcome.renumberings) {
       const follower = ids.indexOf(renumbering.follower)
-      next[follower] = tables.renumberedSite(next[follower]!, renumbering)
+      next[follower] = tables.renumberedHost(next[follower]!, renumbering)
     }
     for (const message of outcome.sent) pool.push(message)
     let history = states[at + stride - 1]!
-    if (tables.view(before) !== tables.view(outcome.site))
+    if (tables.view(before) !== tables.view(outcome.host))
       history = tables.observe(
         history,
         ids.map((_, i) => next[i]!),
@@ -202,9 +202,9 @@ export class Successors {
       this.visit(inFlight)
       return
     }
-    const sites = this.next.slice()
+    const hosts = this.next.slice()
     eachLoss(inFlight, tooMany, (kept, lost) => {
-      this.next.set(sites)
+      this.next.set(hosts)
       this.move.lost = lost
       this.visit(kept)
     })

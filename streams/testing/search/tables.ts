@@ -7,9 +7,9 @@ import { keyOfHistory, noHistory, observed, renamedHistory, viewOf } from './his
 import { type MoveKind, moveKinds } from './bounds.js'
 import { Interner } from './interner.js'
 import { channelOf, keyOfMessage, rankAmongUnanswered, renamedMessage, type Renaming, withSeq } from './messages.js'
-import { afterLastRestart, keyOfSite, renamedSite, renumbered, type Site } from './site.js'
+import { afterLastRestart, keyOfHost, renamedHost, renumbered, type Host } from './host.js'
 import { isSpent, onceIsEnough, type Outlook } from './spent.js'
-import { type SiteEvent, type SiteOptions, stepSite } from './siteStep.js'
+import { type HostEvent, type HostOptions, stepHost } from './hostStep.js'
 
 /** A new numbering of the requests that `leader` sent to `follower`: `numbers[old]` is the new number. */
 export interface Renumbering {
@@ -18,24 +18,24 @@ export interface Renumbering {
   readonly term: number
   readonly numbers: ReadonlyArray<number>
   /** The results of this renumbering so far. */
-  readonly known: { readonly sites: Map<number, number>; readonly messages: Map<number, number> }
+  readonly known: { readonly hosts: Map<number, number>; readonly messages: Map<number, number> }
 }
 
-/** The result of an event at a site, by numbers; or the invariant that it broke. */
+/** The result of an event at a host, by numbers; or the invariant that it broke. */
 export interface MoveOutcome {
-  readonly site: number
+  readonly host: number
   readonly sent: ReadonlyArray<number>
   readonly renumberings: ReadonlyArray<Renumbering>
   readonly violation: InvariantViolation | null
 }
 
 /**
- * Every site, message and history of the search, by number, with the facts about each. So a state of the search is a
- * handful of numbers, `step` runs once for each different site and event, and the properties are checked once for each
+ * Every host, message and history of the search, by number, with the facts about each. So a state of the search is a
+ * handful of numbers, `step` runs once for each different host and event, and the properties are checked once for each
  * different view of the cluster.
  */
 export class Tables {
-  readonly sites = new Interner<Site>()
+  readonly hosts = new Interner<Host>()
   readonly messages = new Interner<Message>()
   readonly histories = new Interner<ClusterHistory>()
   /** Every order of the servers: `permutations[p][i]` replaces `i`. */
@@ -47,33 +47,33 @@ export class Tables {
   private readonly observations = new Map<string, number>()
   private readonly receivers: number[] = []
   private readonly senders: number[] = []
-  private readonly viewOfSite: number[] = []
-  private readonly colorOfSite: number[] = []
+  private readonly viewOfHost: number[] = []
+  private readonly colorOfHost: number[] = []
   private readonly afterLastRestarts: number[] = []
-  private readonly renamedSites: number[][]
+  private readonly renamedHosts: number[][]
   private readonly renamedMessages: number[][]
   private readonly renamedHistories: number[][]
 
   constructor(
     readonly ids: ReadonlyArray<NodeId>,
-    private readonly options: SiteOptions,
+    private readonly options: HostOptions,
     symmetry: boolean,
   ) {
     this.permutations = symmetry ? permutationsOf(ids.length) : [ids.map((_, i) => i)]
-    this.renamedSites = this.permutations.map(() => [])
+    this.renamedHosts = this.permutations.map(() => [])
     this.renamedMessages = this.permutations.map(() => [])
     this.renamedHistories = this.permutations.map(() => [])
     this.history(noHistory)
   }
 
-  site(site: Site): number {
-    const key = keyOfSite(site)
-    return this.sites.intern(key, () => {
-      this.viewOfSite.push(this.views.intern(viewOf(site), () => ''))
-      // Take the words of the site's key in sorted order, without names.
-      const words = key.replaceAll(/n\d/g, (id) => (id === site.server.id ? 'self' : 'other')).split(/[ ,|>]/)
-      this.colorOfSite.push(this.colors.intern(words.sort(byCodeUnit).join(' '), () => ''))
-      return site
+  host(host: Host): number {
+    const key = keyOfHost(host)
+    return this.hosts.intern(key, () => {
+      this.viewOfHost.push(this.views.intern(viewOf(host), () => ''))
+      // Take the words of the host's key in sorted order, without names.
+      const words = key.replaceAll(/n\d/g, (id) => (id === host.server.id ? 'self' : 'other')).split(/[ ,|>]/)
+      this.colorOfHost.push(this.colors.intern(words.sort(byCodeUnit).join(' '), () => ''))
+      return host
     })
   }
   message(message: Message): number {
@@ -91,28 +91,28 @@ export class Tables {
     return this.histories.intern(keyOfHistory(history), () => history)
   }
 
-  /** Equal for sites that differ only in names, and rarely for others. */
-  color(site: number): number {
-    return this.colorOfSite[site - 1]!
+  /** Equal for hosts that differ only in names, and rarely for others. */
+  color(host: number): number {
+    return this.colorOfHost[host - 1]!
   }
-  view(site: number): number {
-    return this.viewOfSite[site - 1]!
+  view(host: number): number {
+    return this.viewOfHost[host - 1]!
   }
 
   /**
-   * The result of a move at `site`. `argument` is the message that arrives, the number of the command, the position of
+   * The result of a move at `host`. `argument` is the message that arrives, the number of the command, the position of
    * the server that is removed, or the number of writes or records.
    */
-  outcome(site: number, kind: MoveKind, argument: number): MoveOutcome {
-    const known = (this.outcomes[site] ??= new Map())
+  outcome(host: number, kind: MoveKind, argument: number): MoveOutcome {
+    const known = (this.outcomes[host] ??= new Map())
     const key = argument * moveKinds.length + moveKinds.indexOf(kind)
     let outcome = known.get(key)
-    if (outcome === undefined) known.set(key, (outcome = this.stepped(this.sites.at(site), this.eventOf(kind, argument))))
+    if (outcome === undefined) known.set(key, (outcome = this.stepped(this.hosts.at(host), this.eventOf(kind, argument))))
     return outcome
   }
 
-  private eventOf(kind: MoveKind, argument: number): SiteEvent {
-    const happens = (event: RaftEvent): SiteEvent => ({ _tag: 'Happens', event })
+  private eventOf(kind: MoveKind, argument: number): HostEvent {
+    const happens = (event: RaftEvent): HostEvent => ({ _tag: 'Happens', event })
     switch (kind) {
       case 'timeout':
         return happens({ _tag: 'ElectionTimedOut', generation: 0 })
@@ -134,17 +134,17 @@ export class Tables {
     }
   }
 
-  private stepped(before: Site, event: SiteEvent): MoveOutcome {
+  private stepped(before: Host, event: HostEvent): MoveOutcome {
     try {
-      const { site, sent, server } = stepSite(before, event, this.options)
+      const { host, sent, server } = stepHost(before, event, this.options)
       return {
-        site: this.site(site),
+        host: this.host(host),
         sent: sent.map((message) => this.message(message)),
         renumberings: this.renumberingsOf(before, server),
         violation: null,
       }
     } catch (violation) {
-      if (violation instanceof InvariantViolation) return { site: 0, sent: [], renumberings: [], violation }
+      if (violation instanceof InvariantViolation) return { host: 0, sent: [], renumberings: [], violation }
       throw violation
     }
   }
@@ -153,42 +153,42 @@ export class Tables {
    * The new numbers of a leader's requests to each follower; of all its requests if it does not lead that term any
    * more.
    */
-  private renumberingsOf({ server }: Site, after: Site['server']): ReadonlyArray<Renumbering> {
+  private renumberingsOf({ server }: Host, after: Host['server']): ReadonlyArray<Renumbering> {
     const { role, id: leader, currentTerm: term } = server
     if (role._tag !== 'Leader') return []
     return role.followers.flatMap(({ id: follower, inflight }) => {
       const numbers = [0, ...inflight.map(({ seq }) => rankAmongUnanswered({ follower, seq, term }, after))]
       if (numbers.every((number, i) => number === i)) return []
       const key = `${leader} ${follower} ${term} ${numbers.join()}`
-      const known = { sites: new Map<number, number>(), messages: new Map<number, number>() }
+      const known = { hosts: new Map<number, number>(), messages: new Map<number, number>() }
       return [this.renumberings.at(this.renumberings.intern(key, () => ({ leader, follower, term, numbers, known })))]
     })
   }
 
-  /** True if a message can change nothing any more among these sites; see spent.ts. */
-  isSpent(message: number, sites: ArrayLike<number>, outlook: Outlook): boolean {
+  /** True if a message can change nothing any more among these hosts; see spent.ts. */
+  isSpent(message: number, hosts: ArrayLike<number>, outlook: Outlook): boolean {
     const m = this.messages.at(message)
-    const receiver = sites[this.receivers[message - 1]!]!
-    const sender = sites[this.senders[message - 1]!]!
+    const receiver = hosts[this.receivers[message - 1]!]!
+    const sender = hosts[this.senders[message - 1]!]!
     return (
-      isSpent(m, this.sites.at(receiver), this.sites.at(sender), outlook) &&
-      this.leadsNowhere(receiver, this.outcome(receiver, 'deliver', message), sites, outlook)
+      isSpent(m, this.hosts.at(receiver), this.hosts.at(sender), outlook) &&
+      this.leadsNowhere(receiver, this.outcome(receiver, 'deliver', message), hosts, outlook)
     )
   }
   /** True if one of several equal messages is as good as all; see spent.ts. */
-  onceIsEnough(message: number, sites: ArrayLike<number>, outlook: Outlook): boolean {
-    return onceIsEnough(this.messages.at(message), this.sites.at(sites[this.receivers[message - 1]!]!), outlook)
+  onceIsEnough(message: number, hosts: ArrayLike<number>, outlook: Outlook): boolean {
+    return onceIsEnough(this.messages.at(message), this.hosts.at(hosts[this.receivers[message - 1]!]!), outlook)
   }
   /** True if its only results are messages without a further effect. */
-  leadsNowhere(site: number, { site: next, sent, violation }: MoveOutcome, sites: ArrayLike<number>, outlook: Outlook): boolean {
-    return next === site && violation === null && sent.every((message) => this.isSpent(message, sites, outlook))
+  leadsNowhere(host: number, { host: next, sent, violation }: MoveOutcome, hosts: ArrayLike<number>, outlook: Outlook): boolean {
+    return next === host && violation === null && sent.every((message) => this.isSpent(message, hosts, outlook))
   }
 
-  renumberedSite(site: number, { leader, numbers, known }: Renumbering): number {
-    let number = known.sites.get(site)
+  renumberedHost(host: number, { leader, numbers, known }: Renumbering): number {
+    let number = known.hosts.get(host)
     if (number === undefined) {
-      number = this.site(renumbered(this.sites.at(site), leader, (seq) => numbers[seq] ?? 0))
-      known.sites.set(site, number)
+      number = this.host(renumbered(this.hosts.at(host), leader, (seq) => numbers[seq] ?? 0))
+      known.hosts.set(host, number)
     }
     return number
   }
@@ -208,27 +208,27 @@ export class Tables {
     return this.message(withSeq(message, numbers[channel.seq] ?? 0))
   }
 
-  /** The history after a look at the sites. Throws if a property does not hold. */
-  observe(history: number, sites: ReadonlyArray<number>): number {
+  /** The history after a look at the hosts. Throws if a property does not hold. */
+  observe(history: number, hosts: ReadonlyArray<number>): number {
     let key = `${history}`
-    for (const site of sites) key += `,${this.view(site)}`
+    for (const host of hosts) key += `,${this.view(host)}`
     let next = this.observations.get(key)
     if (next === undefined) {
       const seen = observed(
         this.histories.at(history),
-        sites.map((site) => this.sites.at(site)),
+        hosts.map((host) => this.hosts.at(host)),
       )
       this.observations.set(key, (next = this.history(seen)))
     }
     return next
   }
 
-  afterLastRestart(site: number): number {
-    return (this.afterLastRestarts[site] ??= this.site(afterLastRestart(this.sites.at(site))))
+  afterLastRestart(host: number): number {
+    return (this.afterLastRestarts[host] ??= this.host(afterLastRestart(this.hosts.at(host))))
   }
 
-  renamedSite(p: number, site: number): number {
-    return (this.renamedSites[p]![site] ??= this.site(renamedSite(this.sites.at(site), this.renaming(p))))
+  renamedHost(p: number, host: number): number {
+    return (this.renamedHosts[p]![host] ??= this.host(renamedHost(this.hosts.at(host), this.renaming(p))))
   }
   renamedMessage(p: number, message: number): number {
     return (this.renamedMessages[p]![message] ??= this.message(renamedMessage(this.messages.at(message), this.renaming(p))))

@@ -4,7 +4,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { ClusterByHand } from '../cluster.js'
 import { commands } from '../transcriptCommands.js'
 import { channelOf, keyOfMessage, rankOfSeq, renamedMessage, type Renaming, withSeq } from './messages.js'
-import { canonical, afterLastRestart, keyOfSite, renamedSite } from './site.js'
+import { canonical, afterLastRestart, keyOfHost, renamedHost } from './host.js'
 import type { StateNumbers } from './canonical.js'
 import { type ExploreOptions, isViolation, type Move, Successors } from './successors.js'
 
@@ -112,11 +112,11 @@ class TranscriptWriter {
     this.names.forEach((id, i) => {
       const { server, disk, unsynced, waiting, flushDue } = this.cluster.at(id)
       const sends = waiting.flatMap((it) => (it._tag === 'Send' ? [{ ...it, message: this.known(it.message) }] : []))
-      const site = canonical({ server: server!, disk, unsynced, waiting: sends, flushDue }, this.options.silences)
-      const expected = renamedSite(this.successors.tables.sites.at(state[i]!), this.renaming)
-      const key = keyOfSite(crashes ? site : afterLastRestart(site))
-      if (key !== keyOfSite(expected))
-        throw new Error(`the search has ${keyOfSite(expected)}, but it is ${key}\n${this.blocks.join('\n\n')}`)
+      const host = canonical({ server: server!, disk, unsynced, waiting: sends, flushDue }, this.options.silences)
+      const expected = renamedHost(this.successors.tables.hosts.at(state[i]!), this.renaming)
+      const key = keyOfHost(crashes ? host : afterLastRestart(host))
+      if (key !== keyOfHost(expected))
+        throw new Error(`the search has ${keyOfHost(expected)}, but it is ${key}\n${this.blocks.join('\n\n')}`)
     })
   }
 

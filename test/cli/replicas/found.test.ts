@@ -2,7 +2,7 @@ import { afterAll, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
 import { utf8 } from '../../../streams/index.js'
 import { openRaft } from '../../../streams/node.js'
-import { tunedReplica } from '../../../streams/replica/options.js'
+import { resolvedReplica } from '../../../streams/replica/options.js'
 import { freePorts } from '../../e2e/processes.js'
 import { box, peersAt, Site, start, until } from './site.js'
 
@@ -21,7 +21,7 @@ it.each([
   ['n1,n2,n3', false],
   ['n1=192.0.2.1', false],
 ])('the founders %s found by themselves: %s, unless `mayFound` is given', (peers, byDefault) => {
-  const mayFoundWith = (mayFound?: boolean) => tunedReplica({ id: 'n1', data: 'data', secret, peers, mayFound }).mayFound
+  const mayFoundWith = (mayFound?: boolean) => resolvedReplica({ id: 'n1', data: 'data', secret, peers, mayFound }).mayFound
   expect([mayFoundWith(), mayFoundWith(true), mayFoundWith(false)]).toEqual([byDefault, true, false])
 })
 

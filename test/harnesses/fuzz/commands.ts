@@ -55,7 +55,7 @@ const commandLine = ({ usage, options, settings }: CommandSpec, folder: string, 
 }
 
 /** A command that goes on is interrupted after this time. */
-const patienceMs = 300
+const timeoutMs = 300
 
 /**
  * Runs each command `rounds` times with wrong arguments, at a server that serves and then stops. Gives the command
@@ -77,20 +77,20 @@ export const fuzzCommands = async (seed: number, rounds: number): Promise<Readon
     RXRAFT_SERVERS: '1',
     RXRAFT_ID: 'n1',
     RXRAFT_DATA: join(folder, 'n1'),
-    RXRAFT_TIMEOUT_MS: `${patienceMs}`,
+    RXRAFT_TIMEOUT_MS: `${timeoutMs}`,
   }
   const begun: Promise<unknown>[] = []
   const once = async (spec: CommandSpec): Promise<void> => {
     const argv = commandLine(spec, folder, random)
     const streams = { stdin: new PassThrough().end('one\n'), stdout: new PassThrough().resume(), stderr: new PassThrough().resume() }
     // These two end by themselves, and a signal may make them end the process.
-    const interrupt$ = /^(load|import)/.test(spec.usage) ? NEVER : timer(patienceMs).pipe(map(() => 'SIGINT'))
+    const interrupt$ = /^(load|import)/.test(spec.usage) ? NEVER : timer(timeoutMs).pipe(map(() => 'SIGINT'))
     const io = { ...streams, env, interrupt$ } as unknown as Io
     const ran = run(argv, '0.0.0', () => undefined, io).catch((error: unknown) =>
       findings.push(`${argv.join(' ')}: ${inspect(error).split('\n', 4).join()}`),
     )
     begun.push(ran)
-    await Promise.race([ran, pause(2 * patienceMs, null, { ref: false })])
+    await Promise.race([ran, pause(2 * timeoutMs, null, { ref: false })])
   }
   const round = () => Promise.all(specs.filter(({ usage }) => !leftOut.test(usage)).map(once))
   for (let i = 1; i < rounds; i++) await round()

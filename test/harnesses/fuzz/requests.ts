@@ -23,7 +23,7 @@ export interface Target {
 export type Send = (target: Target, random: Random) => Promise<unknown>
 
 /** A client leaves after this time, or soon after the beginning of its answer: a lock or a watch would go on. */
-const patienceMs = 400
+const timeoutMs = 400
 const readingMs = 20
 
 interface Drawn {
@@ -35,7 +35,7 @@ interface Drawn {
 
 const overHttp = (port: number, { body, ...options }: Drawn): Promise<unknown> =>
   new Promise((resolve) => {
-    const asking = request({ ...options, host: '127.0.0.1', port, agent: false, signal: AbortSignal.timeout(patienceMs) })
+    const asking = request({ ...options, host: '127.0.0.1', port, agent: false, signal: AbortSignal.timeout(timeoutMs) })
     asking.on('response', (response) => {
       response.on('error', () => undefined).resume()
       setTimeout(() => asking.destroy(), readingMs)
@@ -108,7 +108,7 @@ const methods = [
 const ofGrpc = methods.map(
   (path): Send =>
     ({ grpc, token }, random) =>
-      lastValueFrom(grpc.call(path, of(anyProtobuf(random), anyProtobuf(random)), token).pipe(takeUntil(timer(patienceMs)))).catch(String),
+      lastValueFrom(grpc.call(path, of(anyProtobuf(random), anyProtobuf(random)), token).pipe(takeUntil(timer(timeoutMs)))).catch(String),
 )
 
 /** Each route of the HTTP port and each method of etcd's port. Those that take more input come more often. */

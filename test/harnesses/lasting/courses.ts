@@ -88,7 +88,7 @@ export const testPromise = async (stage: Stage, promise: Poll, victim: Position)
   await cluster.operator.sleep(promise.at - cluster.now)
   cluster.tell(`kills ${hosts[victim].id}`)
   hosts[victim].kill()
-  // The backlog of a thin link waits in its sender, so it keeps no dead leader in office.
+  // The backlog of a thin link waits in its sender, so it does not let a dead leader keep the lead.
   for (const host of cluster.hosts) host.megabitsFrom.delete(hosts[victim].id)
   await stage.watch(1_000)
   const since = cluster.now

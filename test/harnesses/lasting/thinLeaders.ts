@@ -56,7 +56,7 @@ const thinLeader =
     return { violations: [...violations, ...(await recover(stage))] }
   }
 
-/** The election outlasts the desertion. The former leader has the longest log, and still must not win. */
+/** The election lasts longer than the ignoring. The former leader has the longest log, and still must not win. */
 const thinUplinkSlowDisks: Course = async (stage) => {
   const { cluster, hosts } = stage
   for (const host of cluster.hosts) host.setSyncMs(3_000)

@@ -8,7 +8,7 @@ import * as t from 'io-ts'
 import { EMPTY, NEVER } from 'rxjs'
 import { askOne } from '../../../cli/replicas/ask.js'
 import { refused } from '../../../cli/outcome.js'
-import { Patience } from '../../../cli/replicas/patience.js'
+import { Timeouts } from '../../../cli/replicas/timeouts.js'
 import { present } from '../../../streams/base/rx/present.js'
 import type { Raft } from '../../../streams/index.js'
 import type { Replica } from '../../../streams/node.js'
@@ -112,7 +112,7 @@ export const replicaRows = async (replica: Replica): Promise<Table['rows']> => {
 /** The requests of the command line. A replica takes few at a time. */
 export const adminTable = (name: string, port: number, command: { readonly type: string; readonly payload: string }): Table => {
   const replica = { id: null, address: { host: '127.0.0.1', port } }
-  const cluster = { replicas: [replica], sockets: plainSockets, name: undefined, patience: new Patience(undefined, 1) }
+  const cluster = { replicas: [replica], sockets: plainSockets, name: undefined, timeouts: new Timeouts(undefined, 1) }
   const requests: ReadonlyArray<Request> = [
     { _tag: 'Status' },
     { _tag: 'Metrics' },

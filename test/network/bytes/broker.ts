@@ -9,7 +9,7 @@ export class Broker {
   /** All that was sent, if it is an array. */
   sent: { to: string; bytes: Uint8Array }[] | null = null
   subscriptions = 0
-  /** What happens to each piece. Default: it arrives within the call that sent it. */
+  /** What happens to each fragment. Default: it arrives within the call that sent it. */
   carry: (bytes: Uint8Array, to: string) => unknown = (bytes) => this.wire$.next(bytes)
 
   constructor(private readonly scheduler?: SchedulerLike) {}

@@ -13,9 +13,9 @@ import {
 } from '../../../streams/index.js'
 import { networkOver, type NetworkOverOptions } from '../../../streams/node.js'
 import { maxQueued, maxWaitMs, sendTimeoutMs } from '../../../streams/network/bytes/outbox.js'
-import { encodeParcel, parcelIn } from '../../../streams/network/bytes/parcel.js'
+import { encodeByteMessage, byteMessageIn } from '../../../streams/network/bytes/byteMessage.js'
 import { givenUpAfterMs, maxUnfinished, Reassembly } from '../../../streams/network/bytes/reassembly.js'
-import { pieceIn } from '../../../streams/network/bytes/piece.js'
+import { fragmentIn } from '../../../streams/network/bytes/fragment.js'
 import { maxKept, Splitter } from '../../../streams/network/bytes/splitter.js'
 import { encodeMessage } from '../../../streams/wire/message.js'
 import { networkConformance } from '../../../streams/testing.js'
@@ -46,7 +46,7 @@ const long = (length: number, seq = 1): Message => ({
   commands: [new Uint8Array(length).fill(65)],
 })
 
-/** n1 has met n2, and sends to it in pieces of 1,000 bytes. */
+/** n1 has met n2, and sends to it in fragments of 1,000 bytes. */
 const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOverOptions> = {}, user: Partial<NetworkUser> = {}) => {
   const scheduler = new VirtualScheduler()
   const broker = new Broker(scheduler)
@@ -74,12 +74,12 @@ const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOv
     for (const message of messages) sender.message$.next(message)
     pass()
   }
-  const deliver = (...pieces: unknown[]) => {
-    for (const piece of pieces) broker.wire$.next(piece as Uint8Array)
+  const deliver = (...fragments: unknown[]) => {
+    for (const fragment of fragments) broker.wire$.next(fragment as Uint8Array)
     pass()
   }
-  /** The pieces of these messages, which do not arrive. */
-  const piecesOf = (...messages: Message[]) => {
+  /** The fragments of these messages, which do not arrive. */
+  const fragmentsOf = (...messages: Message[]) => {
     broker.carry = () => undefined
     sent.length = 0
     send(...messages)
@@ -87,21 +87,21 @@ const pair = (first: Partial<NetworkOverOptions> = {}, second: Partial<NetworkOv
   }
   const received = ({ events } = receiver) => events.flatMap((event) => (event._tag === 'Received' ? event.message : []))
   const reasons = ({ events } = receiver) => events.flatMap((event) => (event._tag === 'Rejected' ? event.reason : []))
-  return { scheduler, broker, sent, sender, receiver, start, pass, send, deliver, piecesOf, received, reasons }
+  return { scheduler, broker, sent, sender, receiver, start, pass, send, deliver, fragmentsOf, received, reasons }
 }
 
 describe('a long message', () => {
-  it('is joined from pieces that come twice, and in any order', () => {
-    const { piecesOf, deliver, received } = pair()
-    const pieces = piecesOf(long(5_000, 1), long(3_000, 2))
-    deliver(...pieces.toReversed(), ...pieces)
-    expect(pieces).toHaveLength(10)
+  it('is joined from fragments that come twice, and in any order', () => {
+    const { fragmentsOf, deliver, received } = pair()
+    const fragments = fragmentsOf(long(5_000, 1), long(3_000, 2))
+    deliver(...fragments.toReversed(), ...fragments)
+    expect(fragments).toHaveLength(10)
     expect(received()).toEqual([long(3_000, 2), long(5_000, 1)])
   })
 
-  it('is lost alone with one of its pieces', () => {
-    const { piecesOf, deliver, received, receiver, pass } = pair()
-    deliver(...piecesOf(long(5_000, 1), long(5_000, 2)).toSpliced(2, 1))
+  it('is lost alone with one of its fragments', () => {
+    const { fragmentsOf, deliver, received, receiver, pass } = pair()
+    deliver(...fragmentsOf(long(5_000, 1), long(5_000, 2)).toSpliced(2, 1))
     expect(received()).toEqual([])
     pass(160) // The second one has waited for the first.
     expect([received(), receiver.errors]).toEqual([[long(5_000, 2)], []])
@@ -111,13 +111,13 @@ describe('a long message', () => {
     ['in its middle', (index: number) => index === 2],
     ['at its end', (index: number) => index === 5],
     ['in a long burst', (index: number) => index > 100 && index < 6_000],
-  ])('is whole although pieces are lost %s, which alone are sent again', (where, isLost) => {
+  ])('is whole although fragments are lost %s, which alone are sent again', (where, isLost) => {
     const { broker, send, sent, pass, received } = pair()
     const message = long(where.includes('burst') ? 6_000_000 : 5_000)
-    const [pieces, lost] = [new Set<string>(), [] as number[]]
+    const [fragments, lost] = [new Set<string>(), [] as number[]]
     broker.carry = (bytes, to) => {
-      const { index, number, count } = pieceIn(bytes)!
-      if (to === 'n2' && !pieces.has(`${number}`) && pieces.add(`${number}`) && count > 1 && isLost(index)) lost.push(index)
+      const { index, number, count } = fragmentIn(bytes)!
+      if (to === 'n2' && !fragments.has(`${number}`) && fragments.add(`${number}`) && count > 1 && isLost(index)) lost.push(index)
       else broker.wire$.next(bytes)
     }
     send(message)
@@ -127,10 +127,10 @@ describe('a long message', () => {
         .map(encodeMessage)
         .map((bytes) => Buffer.compare(bytes, encodeMessage(message))),
     ).toEqual([0])
-    expect(sent.filter(({ to }) => to === 'n2')).toHaveLength(pieces.size + lost.length)
+    expect(sent.filter(({ to }) => to === 'n2')).toHaveLength(fragments.size + lost.length)
   })
 
-  it('is heard once, although its pieces are played again after one was sent again', () => {
+  it('is heard once, although its fragments are played again after one was sent again', () => {
     const { broker, send, sent, pass, deliver, received } = pair()
     broker.carry = (bytes) => sent.length !== 2 && broker.wire$.next(bytes)
     send(long(5_000))
@@ -142,11 +142,12 @@ describe('a long message', () => {
   it('is kept by its sender only within a bound', () => {
     const scheduler = new VirtualScheduler()
     const splitter = new Splitter({ ...new Broker(scheduler).join('n1').settings, cluster: 'c' })
-    const firstOf = (bytes: number) => pieceIn(Object.assign(splitter.split(n2, new Uint8Array(bytes)), { sent: 1 }).pieceAt(0))!.number
+    const firstOf = (bytes: number) =>
+      fragmentIn(Object.assign(splitter.split(n2, new Uint8Array(bytes)), { sent: 1 }).fragmentAt(0))!.number
     const isKept = (to: typeof n2) => (first: number) =>
       splitter.lostAmong(to, { first, indexes: [0], newest: Infinity, isStuck: false }).length > 0
     const countKept = (firsts: ReadonlyArray<number>) => firsts.filter(isKept(n2)).length
-    expect(countKept(Array.from({ length: 200 }, () => firstOf(100_000)))).toBe(maxKept.parcels)
+    expect(countKept(Array.from({ length: 200 }, () => firstOf(100_000)))).toBe(maxKept.messages)
     const large = Array.from({ length: 5 }, () => firstOf(maxKept.bytes / 2))
     expect([countKept(large), large.some(isKept(n3))]).toEqual([2, false])
     scheduler.runUntil(givenUpAfterMs)
@@ -155,7 +156,7 @@ describe('a long message', () => {
   })
 
   it('gives signs of life while it arrives', () => {
-    const { piecesOf, deliver, receiver, pass } = pair()
+    const { fragmentsOf, deliver, receiver, pass } = pair()
     const reply: Message = {
       _tag: 'AppendEntriesReply',
       from: n1,
@@ -166,8 +167,8 @@ describe('a long message', () => {
       matchIndex: logIndex(0),
       conflict: null,
     }
-    for (const piece of piecesOf(reply, long(20_000)).slice(0, -1)) {
-      deliver(piece)
+    for (const fragment of fragmentsOf(reply, long(20_000)).slice(0, -1)) {
+      deliver(fragment)
       pass(30)
     }
     expect(receiver.events).toContainEqual({ _tag: 'RunHeard', heard: { id: n1, incarnation, run }, isArriving: true })
@@ -219,7 +220,7 @@ describe('send', () => {
     expect(reasons(sender)).toEqual(['Bytes for n2 are lost, because `send` failed: Unexpected end of JSON input'])
   })
 
-  it('costs no message if it fails for single pieces of a long one', () => {
+  it('costs no message if it fails for single fragments of a long one', () => {
     const { broker, send, received, sender, sent, pass } = pair()
     broker.carry = (bytes) => (sent.length % 10 === 1 ? (JSON.parse('') as unknown) : broker.wire$.next(bytes))
     send(long(50_000))
@@ -250,7 +251,7 @@ describe('send', () => {
   it('has a bounded queue and a time limit', () => {
     const { broker, send, sent, sender, pass, reasons } = pair()
     broker.carry = () => (sent.length === 1 ? NEVER : EMPTY)
-    send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    send(...Array.from({ length: maxQueued.messages + 5 }, (_, i) => numbered(n1, n2, i)))
     expect([sent.length, sender.events]).toEqual([1, [{ _tag: 'Unreachable', peer: n2 }]])
     pass(sendTimeoutMs(1_000))
     expect([sent.length, reasons(sender)]).toEqual([1, [expect.stringContaining('has not ended within 30')]])
@@ -261,9 +262,9 @@ describe('send', () => {
   it('keeps the bound of its queue', () => {
     const { broker, scheduler, send, sent, pass, received } = pair()
     broker.carry = (bytes) => (broker.wire$.next(bytes), sent.length === 1 ? timer(100, scheduler) : EMPTY)
-    send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    send(...Array.from({ length: maxQueued.messages + 5 }, (_, i) => numbered(n1, n2, i)))
     pass(100)
-    expect(received()).toHaveLength(1 + maxQueued.parcels)
+    expect(received()).toHaveLength(1 + maxQueued.messages)
   })
 
   describe('that is awaited', () => {
@@ -286,11 +287,11 @@ describe('send', () => {
     it.each([
       ['this release', undefined, 2],
       ['the last release, also after a rollback', ofLastRelease, 5],
-    ])('carries the waiting messages together, if their receiver reads that: %s', (_, edit, pieces) => {
+    ])('carries the waiting messages together, if their receiver reads that: %s', (_, edit, fragments) => {
       const { send, sent, pass, received } = awaited(edit)
       send(...five)
       pass(1_000)
-      expect([sent.length, received()]).toEqual([pieces, five])
+      expect([sent.length, received()]).toEqual([fragments, five])
     })
 
     it('drops a message that has waited too long, and says so', () => {
@@ -314,7 +315,7 @@ describe('another client of the broker', () => {
   const other = 'another secret that is long enough too'
 
   it('reads nothing', () => {
-    const hasCommand = (options: Partial<NetworkOverOptions>) => Buffer.concat(pair(options).piecesOf(long(100))).includes('AAAAAAAA')
+    const hasCommand = (options: Partial<NetworkOverOptions>) => Buffer.concat(pair(options).fragmentsOf(long(100))).includes('AAAAAAAA')
     expect([hasCommand({}), hasCommand({ secret: undefined, insecure: true })]).toEqual([false, true])
   })
 
@@ -327,23 +328,24 @@ describe('another client of the broker', () => {
     expect([received(), reasons()]).toEqual([[], [expect.stringContaining(why)]])
   })
 
-  it('can change no byte, cut off none, and shut no true piece out by trying', () => {
-    const { piecesOf, deliver, received, receiver } = pair()
-    const [piece] = piecesOf(numbered(n1, n2, 1)) as [Uint8Array]
-    for (let i = 0; i < piece.length; i++) deliver(piece.with(i, piece[i]! ^ 1), piece.with(i, piece[i]! ^ 3), piece.subarray(0, i))
+  it('can change no byte, cut off none, and shut no true fragment out by trying', () => {
+    const { fragmentsOf, deliver, received, receiver } = pair()
+    const [fragment] = fragmentsOf(numbered(n1, n2, 1)) as [Uint8Array]
+    for (let i = 0; i < fragment.length; i++)
+      deliver(fragment.with(i, fragment[i]! ^ 1), fragment.with(i, fragment[i]! ^ 3), fragment.subarray(0, i))
     expect([received(), receiver.errors]).toEqual([[], []])
-    deliver(piece)
+    deliver(fragment)
     expect(received()).toHaveLength(1)
   })
 
-  it('cannot give a piece to another receiver', () => {
-    const { piecesOf, deliver, received } = pair()
-    const [piece] = piecesOf(numbered(n1, n3, 1)) as [Uint8Array]
-    deliver(Buffer.from(Buffer.from(piece).toString('latin1').replace('n3', 'n2'), 'latin1'))
+  it('cannot give a fragment to another receiver', () => {
+    const { fragmentsOf, deliver, received } = pair()
+    const [fragment] = fragmentsOf(numbered(n1, n3, 1)) as [Uint8Array]
+    deliver(Buffer.from(Buffer.from(fragment).toString('latin1').replace('n3', 'n2'), 'latin1'))
     expect(received()).toEqual([])
   })
 
-  it('cannot play pieces again, however many have followed', () => {
+  it('cannot play fragments again, however many have followed', () => {
     const { send, sent, deliver, received, pass } = pair()
     for (let i = 0; i < 5_000; i++) {
       send(numbered(n1, n2, i))
@@ -400,15 +402,15 @@ describe('a run that a server has not met', () => {
   it('loses its oldest messages if too many wait for its proof', () => {
     const [small, large] = [restarted({ maxMessageBytes: 1 << 16 }, { maxBytes: 1 << 16 }), restarted()]
     small.send(long(30_000, 1), long(30_000, 2), long(30_000, 3))
-    large.send(...Array.from({ length: maxQueued.parcels + 5 }, (_, i) => numbered(n1, n2, i)))
+    large.send(...Array.from({ length: maxQueued.messages + 5 }, (_, i) => numbered(n1, n2, i)))
     expect(small.received(small.again)).toMatchObject([{ seq: 2 }, { seq: 3 }])
-    expect(large.received(large.again)).toHaveLength(maxQueued.parcels)
+    expect(large.received(large.again)).toHaveLength(maxQueued.messages)
   })
 
   it('cannot hide bytes from that bound in its envelopes', () => {
     const padded = (length: number) => {
       const envelope = { kind: 'Message' as const, founding: 'x'.repeat(length), incarnation, run, constants: {} }
-      return parcelIn(encodeParcel({ envelope, content: new Uint8Array(0) }))
+      return byteMessageIn(encodeByteMessage({ envelope, content: new Uint8Array(0) }))
     }
     expect(padded(1_000)?.envelope.kind).toBe('Message')
     expect(padded(5_000)).toBeNull()
@@ -424,9 +426,9 @@ describe('a run that a server has not met', () => {
   })
 
   it('brings no old recording along once it is proved', () => {
-    const { broker, piecesOf, pass, send, deliver, received, again } = restarted()
+    const { broker, fragmentsOf, pass, send, deliver, received, again } = restarted()
     const { carry } = broker
-    const recorded = piecesOf(numbered(n1, n2, 1))
+    const recorded = fragmentsOf(numbered(n1, n2, 1))
     broker.carry = carry
     pass(7_000)
     send(numbered(n1, n2, 2))
@@ -435,10 +437,10 @@ describe('a run that a server has not met', () => {
   })
 
   it('is greeted if it is a member, so that the first message of each side needs no answer', () => {
-    const { piecesOf, deliver, received, receiver, sender, sent } = pair()
-    const pieces = piecesOf(numbered(n1, n2, 1))
+    const { fragmentsOf, deliver, received, receiver, sender, sent } = pair()
+    const fragments = fragmentsOf(numbered(n1, n2, 1))
     receiver.message$.next(numbered(n2, n1, 2))
-    deliver(...pieces, sent.at(-1)!.bytes)
+    deliver(...fragments, sent.at(-1)!.bytes)
     expect([received(), received(sender)]).toEqual([[numbered(n1, n2, 1)], [numbered(n2, n1, 2)]])
   })
 })
@@ -468,7 +470,7 @@ it('a cluster that is made again with the same name and secret takes nothing fro
 it('two runs of a server share no key', () => {
   const [first, second] = [0, 1].map(() =>
     pair()
-      .piecesOf(numbered(n1, n2, 1))[0]!
+      .fragmentsOf(numbered(n1, n2, 1))[0]!
       .subarray(-100),
   )
   expect(first).not.toEqual(second)

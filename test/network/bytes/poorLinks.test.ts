@@ -28,7 +28,7 @@ const brokerOn = ({ delayMs, isAwaited = false, loss = 0 }: Link, seed = 1) => {
 
 describe.each<[string, Link, number]>([
   ['whose send takes 30 ms', { delayMs: 30, isAwaited: true }, 1 << 20],
-  ['that loses one in a hundred pieces of 1,400 bytes', { delayMs: 1, loss: 0.01 }, 1_400],
+  ['that loses one in a hundred fragments of 1,400 bytes', { delayMs: 1, loss: 0.01 }, 1_400],
 ])('a network %s', (_, link, maxBytes) => {
   const isWhole = link.loss === undefined
   networkConformance(it, {
@@ -125,7 +125,7 @@ it.each([
   }
 })
 
-describe.each([1, 20])('with one piece in a hundred lost, and %d ms each way,', (delayMs) => {
+describe.each([1, 20])('with one fragment in a hundred lost, and %d ms each way,', (delayMs) => {
   const lossy = { delayMs, loss: 0.01 }
   const longest = 'x'.repeat(defaultTuning.maxCommandBytes - 100)
 
@@ -164,27 +164,30 @@ it.each([
   [1_250, 1 << 20, 4e6, 0],
   [150, 1 << 16, 1e6, 0],
   [2_500, 1 << 16, 4e6, 1],
-])('pieces that wait in the buffer of a slow link are not sent twice: %d bytes a ms, %d a piece', (bytesPerMs, maxBytes, length, lost) => {
-  const { scheduler, broker, leader, until, counts, pass } = clusterOn({ delayMs: 1 }, maxBytes, {
-    electionTimeoutMs: { min: 2_000, max: 4_000 },
-  })
-  pass(3_000)
-  const first = leader()!
-  const links = new Map(ids.map((id) => [id, { freeAt: 0, bytes: 0, pieces: 0 }]))
-  broker.carry = (bytes, to) => {
-    const link = links.get(to)!
-    link.bytes += bytes.length
-    link.freeAt = Math.max(link.freeAt, scheduler.now()) + bytes.length / bytesPerMs
-    const isLost = bytes.length === maxBytes && ++link.pieces === 2 && lost > 0
-    if (!isLost) scheduler.schedule(() => broker.wire$.next(bytes), link.freeAt - scheduler.now() + 1)
-  }
-  first.propose('x'.repeat(length)).catch(ignored)
-  expect(until(() => counts().join() === '1,1,1')).toBeLessThan((1.2 * length) / bytesPerMs + 500)
-  expect(Math.max(...[...links.values()].map(({ bytes }) => bytes))).toBeLessThan(1.1 * length)
-  expect(leader()).toBe(first)
-})
+])(
+  'fragments that wait in the buffer of a slow link are not sent twice: %d bytes a ms, %d a fragment',
+  (bytesPerMs, maxBytes, length, lost) => {
+    const { scheduler, broker, leader, until, counts, pass } = clusterOn({ delayMs: 1 }, maxBytes, {
+      electionTimeoutMs: { min: 2_000, max: 4_000 },
+    })
+    pass(3_000)
+    const first = leader()!
+    const links = new Map(ids.map((id) => [id, { freeAt: 0, bytes: 0, fragments: 0 }]))
+    broker.carry = (bytes, to) => {
+      const link = links.get(to)!
+      link.bytes += bytes.length
+      link.freeAt = Math.max(link.freeAt, scheduler.now()) + bytes.length / bytesPerMs
+      const isLost = bytes.length === maxBytes && ++link.fragments === 2 && lost > 0
+      if (!isLost) scheduler.schedule(() => broker.wire$.next(bytes), link.freeAt - scheduler.now() + 1)
+    }
+    first.propose('x'.repeat(length)).catch(ignored)
+    expect(until(() => counts().join() === '1,1,1')).toBeLessThan((1.2 * length) / bytesPerMs + 500)
+    expect(Math.max(...[...links.values()].map(({ bytes }) => bytes))).toBeLessThan(1.1 * length)
+    expect(leader()).toBe(first)
+  },
+)
 
-it('a command of 1 MB commits although `send` fails for 1 % of the pieces', () => {
+it('a command of 1 MB commits although `send` fails for 1 % of the fragments', () => {
   const { broker, random, leader, until, counts } = clusterOn({ delayMs: 1 }, 1_400)
   const { carry } = broker
   broker.carry = (bytes, to) => (random() < 0.01 ? (JSON.parse('') as unknown) : carry(bytes, to))

@@ -40,7 +40,7 @@ const round = (server: Server): Server => [n2, n3].reduce(answeredBy, beat(after
 const committed = (server: Server): Server => round(round(round(server)))
 const settings = { forwardProposals: true, leaderNoop: true }
 const leading = committed(leader({ settings }))
-const settled = round(leading)
+const drained = round(leading)
 
 const removalOf = (id: NodeId): RaftEvent => ({ _tag: 'MembershipRequested', request: 1, change: { remove: [id] } })
 const purposes = {
@@ -51,8 +51,8 @@ const purposes = {
 type Name = keyof typeof purposes
 
 const asks = (purpose: Purpose, server = leading, now = 0): Happening<LeavingEvent> => [{ _tag: 'Asked', purpose }, server, now]
-const begins = (purpose: Purpose): Happening<LeavingEvent> => [{ _tag: 'Begun', purpose }, settled]
-const ends = (purpose: Purpose, server = settled): Happening<LeavingEvent> => [{ _tag: 'TransferEnded', purpose }, server]
+const begins = (purpose: Purpose): Happening<LeavingEvent> => [{ _tag: 'Begun', purpose }, drained]
+const ends = (purpose: Purpose, server = drained): Happening<LeavingEvent> => [{ _tag: 'TransferEnded', purpose }, server]
 
 /** The notices that n3 gets in the last step, and the answer. */
 const said = (...happenings: Happenings): string =>
@@ -79,7 +79,7 @@ describe.each<[Name, string]>([
 
   it('proceeds when each follower has answered a later request', () => {
     expect(said(asks(purpose), asks(purpose, answeredBy(beat(leading), n2)))).toBe('Wait')
-    expect(said(asks(purpose), asks(purpose, settled))).toBe('Proceed')
+    expect(said(asks(purpose), asks(purpose, drained))).toBe('Proceed')
   })
 
   it('waits for an election timeout at most, which a lag stretches', () => {
@@ -104,12 +104,12 @@ describe.each<[Name, string]>([
 })
 
 describe('a second purpose', () => {
-  const transferring = after(settled, transferRequested(n2))
-  const acting: Record<Name, Server> = { transfer: transferring, resign: after(settled, removalOf(n1)), close: transferring }
+  const transferring = after(drained, transferRequested(n2))
+  const acting: Record<Name, Server> = { transfer: transferring, resign: after(drained, removalOf(n1)), close: transferring }
 
   // prettier-ignore
   it.each<[Name, Name, string, string, string]>([
-    // first     second      while it settles       while Raft acts  after Raft has refused it
+    // first     second      while it drains       while Raft acts  after Raft has refused it
     ['transfer', 'transfer', 'Transferring n2',     'Proceed',       'Pause 1800, Wait'],
     ['transfer', 'resign',   'Wait',                'Proceed',       'LeaderClosing, Wait'],
     ['transfer', 'close',    'Wait',                'Wait',          'LeaderClosing, Wait'],
@@ -119,15 +119,15 @@ describe('a second purpose', () => {
     ['close',    'transfer', 'Pause 1800, Wait',    'Proceed',       'Pause 1800, Wait'],
     ['close',    'resign',   'LeaderClosing, Wait', 'Proceed',       'LeaderClosing, Wait'],
     ['close',    'close',    'Wait',                'Proceed',       'Proceed'],
-  ])('%s, then %s', (firstName, secondName, whileSettling, whileActing, afterRefusal) => {
+  ])('%s, then %s', (firstName, secondName, whileDraining, whileActing, afterRefusal) => {
     const first = purposes[firstName]()
     // A server closes once, and that purpose asks again and again.
     const second = firstName === 'close' && secondName === 'close' ? first : purposes[secondName]()
-    const begun = [asks(first), asks(first, settled), ...(firstName === 'close' ? [] : [begins(first)])]
+    const begun = [asks(first), asks(first, drained), ...(firstName === 'close' ? [] : [begins(first)])]
     const refused = firstName === 'transfer' ? [...begun, ends(first)] : begun
-    expect(said(asks(first), asks(second))).toBe(whileSettling)
+    expect(said(asks(first), asks(second))).toBe(whileDraining)
     expect(said(...begun, asks(second, acting[firstName]))).toBe(whileActing)
-    expect(said(...refused, asks(second, settled))).toBe(afterRefusal)
+    expect(said(...refused, asks(second, drained))).toBe(afterRefusal)
   })
 
   it('does not end the plan of the first one when it ends', () => {
@@ -156,6 +156,6 @@ it('a transfer lasts until its outcome is known, and then ends the pause of a le
 it('a leader owes a hand-over only if Raft has refused its resignation', () => {
   const purpose = purposes.resign()
   const begun = stateAfter(asks(purpose), begins(purpose))
-  expect(owesHandOver(begun, settled)).toBe(true)
-  expect([owesHandOver(begun, after(settled, removalOf(n1))), owesHandOver(stateAfter(asks(purpose)), settled)]).toEqual([false, false])
+  expect(owesHandOver(begun, drained)).toBe(true)
+  expect([owesHandOver(begun, after(drained, removalOf(n1))), owesHandOver(stateAfter(asks(purpose)), drained)]).toEqual([false, false])
 })

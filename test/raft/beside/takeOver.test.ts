@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { ballastBytes, besideIn, messageTo } from '../../../src/raft/beside/messages.js'
+import { paddingBytes, besideIn, messageTo } from '../../../src/raft/beside/messages.js'
 import { tell } from '../../../src/raft/beside/protocol.js'
 import { isIgnored, type TakeOverEvent, takeOverProtocol } from '../../../src/raft/beside/takeOver.js'
 import type { ConditionTag } from '../../../src/raft/conditions.js'
@@ -42,14 +42,14 @@ const played = (happenings: Happenings, ...tags: ReadonlyArray<ConditionTag>) =>
     happenings,
   )
 
-/** The effects of the last event in short, without the ballast. */
+/** The effects of the last event in short, without the padding. */
 const outcomeOf = (happenings: Happenings, ...tags: ReadonlyArray<ConditionTag>): ReadonlyArray<string> =>
   played(happenings, ...tags)[1]
     .map((effect) => (effect._tag === 'Tell' ? `${effect.content._tag} ${effect.to}` : effect._tag))
-    .filter((text) => !text.startsWith('Ballast'))
+    .filter((text) => !text.startsWith('Padding'))
 
-const ballastOf = (happenings: Happenings): number =>
-  ballastBytes * played(happenings)[1].filter((effect) => effect._tag === 'Tell' && effect.content._tag === 'Ballast').length
+const paddingOf = (happenings: Happenings): number =>
+  paddingBytes * played(happenings)[1].filter((effect) => effect._tag === 'Tell' && effect.content._tag === 'Padding').length
 
 describe('a follower tries its links', () => {
   const askingAnew = (seq: number): Server => after(following({ firstMessage: seq }), readRequested(1))
@@ -73,18 +73,18 @@ describe('a follower tries its links', () => {
     ['but not after four more', stream(0, 12_000), []],
   ])('%s', (_, happenings, outcome) => expect(outcomeOf(happenings)).toEqual(outcome))
 
-  it('with ballast that doubles up to a second of the link to its leader', () => {
-    const rounds = [0, 1, 2].map((count) => ballastOf([...starving, ...passes(n3).slice(0, count)]))
+  it('with padding that doubles up to a second of the link to its leader', () => {
+    const rounds = [0, 1, 2].map((count) => paddingOf([...starving, ...passes(n3).slice(0, count)]))
     expect(rounds).toEqual([32 << 10, 64 << 10, 128 << 10])
   })
 
-  it('with more ballast if its own bytes have filled that link', () => {
+  it('with more padding if its own bytes have filled that link', () => {
     const upload: Happening<TakeOverEvent> = [{ _tag: 'Sent', bytes: 4_000_000 }, following()]
-    expect(ballastOf([upload, ...starving])).toBe(256 << 10)
+    expect(paddingOf([upload, ...starving])).toBe(256 << 10)
   })
 
-  it('and no protocol gets the ballast', () => {
-    expect(besideIn(messageTo(asking, n3, { _tag: 'Ballast' }))?._tag).toBe('Unknown')
+  it('and no protocol gets the padding', () => {
+    expect(besideIn(messageTo(asking, n3, { _tag: 'Padding' }))?._tag).toBe('Unknown')
   })
 })
 
@@ -114,11 +114,11 @@ describe('a follower takes over', () => {
   it('not if it would hand back', () => expect(outcomeOf(tookOver, 'WrongClock')).toEqual([]))
 })
 
-it('a lag gives each round of a trial more time, and as much more ballast', () => {
+it('a lag gives each round of a trial more time, and as much more padding', () => {
   const lagging = after(asking, { _tag: 'LagChanged', lagMs: 125 })
   const trying = stream(0, 4_000, lagging, 1_000)
   const answeredAfter = (afterMs: number): Happenings => [...trying, [answer(n3, 0, 4_000)[0], lagging, 4_000 + afterMs]]
-  expect(ballastOf(trying)).toBe(4 * ballastOf(starving))
+  expect(paddingOf(trying)).toBe(4 * paddingOf(starving))
   expect([outcomeOf(answeredAfter(1_000)), outcomeOf(answeredAfter(1_001))]).toEqual([['LinkTried n3'], []])
 })
 
@@ -155,7 +155,7 @@ describe('another follower', () => {
     expect(isIgnored(played(called(1))[0], n2, tag, { server: follower({ T: 2 }), now })).toBe(expected)
   })
 
-  it('tells the former leader when it hears the next one, and not if the desertion has failed', () => {
+  it('tells the former leader when it hears the next one, and not if the take-over has failed', () => {
     expect(outcomeOf([...called(1), ...stream(500, 500, underNext)])).toEqual(['Replaced n2'])
     expect(outcomeOf([...called(1), ...stream(2_500, 2_500)])).toEqual([])
   })

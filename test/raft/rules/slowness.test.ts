@@ -60,7 +60,7 @@ describe('arriving bytes', () => {
   it.each([
     ['themselves', arriving(n2)],
     ['through a receipt', received(appendEntriesReply(receipt))],
-  ])('keep a leader in office %s, and confirm no read and no entry', (_, sign) => {
+  ])('let a leader keep the lead %s, and confirm no read and no entry', (_, sign) => {
     const waiting = after(leader({ settings }), proposed(1, 'x'), readRequested(2), flush)
     const roleAfter = (server: Server) => checkedStep(server, heartbeatDue(server.counters.heartbeat), 1_000).server.role._tag
     const { server, effects } = checkedStep(waiting, sign, 900)

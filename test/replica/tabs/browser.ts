@@ -4,8 +4,8 @@ import type { Lock } from '../../../streams/base/browser/locks.js'
 import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { createRaft } from '../../../streams/server/createRaft.js'
 import { memoryStorage, type MemoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
-import { joinSite, type TabServer } from '../../../streams/replica/tabs/joinTabs.js'
-import { founder, type TabResources } from '../../../streams/replica/tabs/site.js'
+import { joinWith, type TabServer } from '../../../streams/replica/tabs/joinTabs.js'
+import { founder, type TabResources } from '../../../streams/replica/tabs/resources.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { now, type Options, type Server, shouting } from '../../server/cluster.js'
@@ -48,7 +48,7 @@ export const browser = () => {
     const failed$ = new ReplaySubject<unknown>(1)
     const isVisible$ = new BehaviorSubject(true)
     const servers: Server[] = []
-    const site: TabResources = {
+    const resources: TabResources = {
       locked,
       locks$,
       isVisible$,
@@ -60,7 +60,7 @@ export const browser = () => {
       storage,
       scheduler,
     }
-    const joined = joinSite(site, (tab) => {
+    const joined = joinWith(resources, (tab) => {
       const server = createRaft<string, string>({ ...tab, codec: utf8, stateMachine: shouting, random, ...options })
       servers.push(server)
       return around(server)

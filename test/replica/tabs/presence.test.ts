@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
 import { announced, tabs$ } from '../../../streams/replica/tabs/presence.js'
-import type { TabResources } from '../../../streams/replica/tabs/site.js'
+import type { TabResources } from '../../../streams/replica/tabs/resources.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { tabLocks } from './browser.js'
 

@@ -8,7 +8,7 @@ import { defaultBounds, type SearchBounds } from '../../../streams/testing/searc
 import { isInVain } from '../../../streams/testing/search/explore.js'
 import { transcribe } from '../../../streams/testing/search/transcribe.js'
 import { keyOfMessage } from '../../../streams/testing/search/messages.js'
-import { keyOfSite, silencesOf } from '../../../streams/testing/search/site.js'
+import { keyOfHost, silencesOf } from '../../../streams/testing/search/host.js'
 import { type ExploreOptions, Successors } from '../../../streams/testing/search/successors.js'
 import { search } from '../../../streams/testing/search.js'
 
@@ -45,7 +45,7 @@ describe('the parts that the search leaves out', () => {
     }
     const clusters = [...seen.values()].map((state) =>
       // Drop messages that wait for a disk. Some of them may be messages without a further effect.
-      [...state.subarray(0, servers)].map((site) => keyOfSite({ ...tables.sites.at(site), waiting: [] })).join(),
+      [...state.subarray(0, servers)].map((host) => keyOfHost({ ...tables.hosts.at(host), waiting: [] })).join(),
     )
     return { states: seen.size, clusters: [...new Set(clusters)].sort() }
   }
@@ -82,12 +82,12 @@ describe('the parts that the search leaves out', () => {
       for (const number of new Set(state.subarray(bounds.servers, bounds.servers + bounds.messages))) {
         if (number === 0 || !inFlight.includes(number) || !tables.isSpent(number, state, successors.outlookOf(state))) continue
         kept++
-        const site = next[tables.receiver(number)]!
-        const { site: after, sent } = tables.outcome(site, 'deliver', number)
-        const [a, b] = [tables.sites.at(site), tables.sites.at(after)]
+        const host = next[tables.receiver(number)]!
+        const { host: after, sent } = tables.outcome(host, 'deliver', number)
+        const [a, b] = [tables.hosts.at(host), tables.hosts.at(after)]
         // The answer may have to wait for the disk. Then it is a message without a further effect, too.
         const [before, waiting] = [a, b].map((it) => it.waiting.map(({ message }) => message)) as [Message[], Message[]]
-        const isIt = keyOfSite({ ...a, waiting: [] }) === keyOfSite({ ...b, waiting: [] })
+        const isIt = keyOfHost({ ...a, waiting: [] }) === keyOfHost({ ...b, waiting: [] })
         const answers = [...sent.map((it) => tables.messages.at(it)), ...waiting.filter((it) => !before.includes(it))]
         if (!isIt || !answers.every(isSpentNow)) throw new Error(keyOfMessage(tables.messages.at(number)))
       }

@@ -16,7 +16,7 @@ import {
   type TailEntry,
 } from './tail.js'
 import { describeFork, describeGapBefore, describeLostBase, describeResized } from './warnings.js'
-import { hearWord, judgeWord, recallVouched } from './word.js'
+import { hearWord, judgeWord, recallPromised } from './word.js'
 import {
   appliedIndexOf,
   archivedIndexOf,
@@ -37,7 +37,7 @@ import {
  * and still missing. Committed entries are equal everywhere, so overlaps are harmless. Guarantees:
  *
  *  1. while the sink works and has a base, a round for an entry begins within `everyMs`, unless the leader has
- *     vouched for it (word.ts);
+ *     promised that it is archived (word.ts);
  *  2. an entry is dropped only when the archive has it, or has let it expire;
  *  3. where segments cannot lead to the present state, a base follows, and a gap is reported;
  *  4. nothing waits for the writer. A full tail takes no more entries;
@@ -82,13 +82,13 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
     case 'Applied':
       return [follow(state, event, now), []]
     case 'RoleChanged':
-      return [event.role === 'Closing' ? beginClosing(recallVouched(state), now) : changeRole(state, event.role, now), []]
+      return [event.role === 'Closing' ? beginClosing(recallPromised(state), now) : changeRole(state, event.role, now), []]
     case 'TimerFired':
       return roundDueAt(state) <= now ? beginRound(state, now) : [state, []]
     case 'BasesListed':
       return takeBases(checkLength(expireCoverage(state, now), event.incomplete ?? [], now), event.bases, now)
     case 'SegmentsListed':
-      return takeListing(recallVouched(state), event, now)
+      return takeListing(recallPromised(state), event, now)
     case 'SegmentWritten': {
       const [next, effects] = continueRound(
         takeSegments({ ...state, uploadedAfter: Math.min(state.uploadedAfter, event.segment.after) }, [event.segment]),
@@ -109,8 +109,8 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
       return [{ ...withProblems(state, { round: event.problem }), uploadedAfter, round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
     }
     case 'BaseWritten': {
-      const anchor = state.anchor?.last.index === event.base.index ? null : state.anchor
-      return [{ ...state, anchor, baseTask: { _tag: 'Written', written: event.base } }, []]
+      const baseSource = state.baseSource?.last.index === event.base.index ? null : state.baseSource
+      return [{ ...state, baseSource, baseTask: { _tag: 'Written', written: event.base } }, []]
     }
     case 'BaseFailed':
       return [{ ...withProblems(state, { base: event.problem }), baseTask: { _tag: 'Wanted', dueAt: now + baseGraceMs(state) } }, []]
@@ -129,13 +129,13 @@ const follow = (state: WriterState, { checkpoint: head, entries, skipped = [] }:
   const isKept = entries !== null && state.tail.bytes < maxTailBytes
   const tail = appendEntries(state.tail, isKept ? entries : skipped)
   if (isKept && head.replica.version === state.head?.replica.version)
-    return { ...state, head, tail, anchor: dateAnchor(state.anchor, head) }
-  return { ...state, head, tail, anchor: head, ...(state.baseMissingAt === null && { baseMissingAt: now, checkAt: now }) }
+    return { ...state, head, tail, baseSource: withTime(state.baseSource, head) }
+  return { ...state, head, tail, baseSource: head, ...(state.baseMissingAt === null && { baseMissingAt: now, checkAt: now }) }
 }
 
 /** A snapshot has no time, but it was still the state when the next change came. */
-const dateAnchor = (anchor: Checkpoint | null, { replica }: Checkpoint): Checkpoint | null =>
-  anchor?.timeMs === null ? { ...anchor, timeMs: replica.changes[0]?.now ?? null } : anchor
+const withTime = (baseSource: Checkpoint | null, { replica }: Checkpoint): Checkpoint | null =>
+  baseSource?.timeMs === null ? { ...baseSource, timeMs: replica.changes[0]?.now ?? null } : baseSource
 
 /** An archive that is ahead of a new leader may be another cluster's, so that leader lists it again. */
 const changeRole = (state: WriterState, role: WriterState['role'], now: number): WriterState => ({
@@ -181,7 +181,7 @@ const takeBases = (state: WriterState, listed: ReadonlyArray<Base>, now: number)
   const known = state.coverage
   const newest = listed.filter(({ index }) => index <= appliedIndexOf(state)).at(-1) ?? null
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
-  const oldestIndex = known === null ? (listed[0]?.index ?? state.anchor?.last.index ?? 0) : state.oldestIndex
+  const oldestIndex = known === null ? (listed[0]?.index ?? state.baseSource?.last.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
   const round = { ...state.round, relistsAfter: state.uploadedAfter }
   const next = { ...state, round, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state), uploadedAfter: Infinity }
@@ -193,7 +193,7 @@ const relistsAfter = ({ round }: WriterState): number => (round._tag === 'Runnin
 
 /** Skips the segments that neither the tail nor the coverage needs, for example after a long absence. */
 const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
-  const waiting = itemsOf(recallVouched(state).tail.entries).find(({ index }) => index > listedUpTo)
+  const waiting = itemsOf(recallPromised(state).tail.entries).find(({ index }) => index > listedUpTo)
   const needed = Math.min(relistsAfter(state), state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
   return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
 }
@@ -258,15 +258,15 @@ const planBase = (listed: WriterState, segments: ReadonlyArray<Segment>, wallMs:
   const isMissing = reach < head.last.index || coverage?.base.version !== head.replica.version
   const state: WriterState = isMissing
     ? { ...listed, baseMissingAt: listed.baseMissingAt ?? now, checkAt: now + listed.everyMs }
-    : { ...listed, baseMissingAt: null, anchor: null, checkAt: now + checkIntervalMs(listed) }
+    : { ...listed, baseMissingAt: null, baseSource: null, checkAt: now + checkIntervalMs(listed) }
   if (baseTask._tag === 'Writing' || baseTask._tag === 'Written') return [state, []]
   if (wallMs === null || isBehindBase(state) || !needsBase(state, head, wallMs))
     return [{ ...withProblems(state, { base: null }), baseTask: { _tag: 'Idle' } }, []]
   const wanting: WriterState = baseTask._tag === 'Wanted' ? state : { ...state, baseTask: { _tag: 'Wanted', dueAt: now } }
   if (baseDueAt(wanting) > now) return [wanting, []]
 
-  const source = state.anchor ?? head
-  const timeMs = state.anchor?.timeMs ?? Math.max(wallMs, source.timeMs ?? 0)
+  const source = state.baseSource ?? head
+  const timeMs = state.baseSource?.timeMs ?? Math.max(wallMs, source.timeMs ?? 0)
   const migration =
     coverage && [...segments, ...itemsOf(state.tail.entries), source.replica].find(({ version }) => version > coverage.base.version)
   const warnings = warn(coverage && describeGapBefore(source.replica, reach, migration?.version))

@@ -43,12 +43,12 @@ export interface WriterState extends WriterSettings {
   readonly resizedBases: number
   readonly tail: Tail
   /** The entries before the tail that are archived by the leader's word, and that no listing has shown yet. */
-  readonly vouched: Tail
+  readonly promised: Tail
   readonly word: Word | null
   /** The replica at present. Null before the store has begun. */
   readonly head: Checkpoint | null
   /** The replica after the last start, gap or migration. It is kept until the archive is known to reach it. */
-  readonly anchor: Checkpoint | null
+  readonly baseSource: Checkpoint | null
   /** Since this time, segments alone may not lead to the present state. */
   readonly baseMissingAt: number | null
   readonly coverage: Coverage | null
@@ -80,10 +80,10 @@ export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterS
   baseTask: { _tag: 'Idle' },
   resizedBases: 0,
   tail: tailOf([]),
-  vouched: tailOf([]),
+  promised: tailOf([]),
   word: null,
   head: null,
-  anchor: null,
+  baseSource: null,
   baseMissingAt: null,
   coverage: null,
   recountAt: 0,
@@ -147,7 +147,7 @@ export const unsavedSince = ({ tail, baseMissingAt }: WriterState): number =>
   Math.min(oldestOf(tail)?.appliedAt ?? Infinity, baseMissingAt ?? Infinity)
 
 /** Returns null while the archive may need a base of an earlier state, which only a replay could bring back. */
-export const unarchivedOf = ({ head, baseMissingAt, vouched, tail }: WriterState): Unarchived | null =>
+export const unarchivedOf = ({ head, baseMissingAt, promised, tail }: WriterState): Unarchived | null =>
   head === null || baseMissingAt !== null
     ? null
-    : [...itemsOf(vouched.entries), ...itemsOf(tail.entries)].map(({ previous, index, commands }) => [previous.index, index, commands])
+    : [...itemsOf(promised.entries), ...itemsOf(tail.entries)].map(({ previous, index, commands }) => [previous.index, index, commands])

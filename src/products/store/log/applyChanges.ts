@@ -9,7 +9,7 @@ import { unknownEntry } from '../format/cannotApply.js'
 import { type BatchKey, type ChangesEntry, decodeRequest } from './entry.js'
 import type { LoggedCommand } from '../format/command.js'
 import type { AppliedResult, BatchResult, CommittedEntry, MachineConfig, ReducedBatch, ReplicaDraft, StoreResult } from './replica.js'
-import { settleMarkers } from './attempts.js'
+import { markersAfter } from './attempts.js'
 import { keysAfter } from './keys.js'
 import { noPatches } from '../changes/patches.js'
 import { footprintOfValue } from '../changes/footprint.js'
@@ -137,6 +137,6 @@ export const applySplit = (draft: ReplicaDraft, index: number, entry: BatchKey &
 
 /** Drops the attempt marker of the batch, and labels the result so that its dispatcher finds it. */
 const finishBatch = (draft: ReplicaDraft, { session, serial, hash }: BatchKey, result: BatchResult): StoreResult => {
-  draft.attemptMarkers = settleMarkers(draft.attemptMarkers, { session, serial }, draft)
+  draft.attemptMarkers = markersAfter(draft.attemptMarkers, { session, serial }, draft)
   return { _tag: 'Answered', batch: { session, serial, hash }, result }
 }

@@ -96,15 +96,11 @@ export const applyMarker = (
   }),
 ]
 
-/** The markers that are left when this batch has a result. It settles all earlier batches of its session too. */
-export const settleMarkers = (
-  markers: ReadonlyArray<AttemptMarker>,
-  batch: BatchName,
-  rules: FormatRules,
-): ReadonlyArray<AttemptMarker> => {
+/** The markers that are left when this batch has a result. That result ends all earlier batches of its session too. */
+export const markersAfter = (markers: ReadonlyArray<AttemptMarker>, batch: BatchName, rules: FormatRules): ReadonlyArray<AttemptMarker> => {
   if (markers.length === 0) return markers
-  const settled = markers.filter(({ session, serial }) => session === batch.session && serial <= batch.serial)
-  return settled.length === 0 ? markers : markers.filter((marker) => !settled.some((one) => sharesMarker(one, marker, rules)))
+  const ended = markers.filter(({ session, serial }) => session === batch.session && serial <= batch.serial)
+  return ended.length === 0 ? markers : markers.filter((marker) => !ended.some((one) => sharesMarker(one, marker, rules)))
 }
 
 /** The same entry, in which each batch resumes its last attempt if that was in one of these terms. */

@@ -16,7 +16,7 @@ import { checkRows, rowCheckOf } from './oversized.js'
  */
 export const produceWithTables = (slice: unknown, run: TableRun): ProducedSlice => {
   const runs = new Runs()
-  return supports(run, 'plainDrafts') ? runs.settle(() => produceOnce(slice, run, runs), run.withCloneInput) : produceOnce(slice, run, runs)
+  return supports(run, 'plainDrafts') ? runs.repeat(() => produceOnce(slice, run, runs), run.withCloneInput) : produceOnce(slice, run, runs)
 }
 
 const produceOnce = (slice: unknown, run: TableRun, runs: Runs): ProducedSlice => {

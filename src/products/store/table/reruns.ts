@@ -53,7 +53,7 @@ export class Runs {
   }
 
   /** Repeats a run until its end can be trusted. Returns or throws as that run has. */
-  settle<T>(once: () => T, withCloneInput?: WithCloneInput): T {
+  repeat<T>(once: () => T, withCloneInput?: WithCloneInput): T {
     let run = once
     for (let count = 0; count < maxRuns; count++) {
       const end = this.#attempt(run)

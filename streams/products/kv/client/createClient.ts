@@ -13,7 +13,7 @@ import type { Core } from './core.js'
 import { changesOf, itemOf, type KvChanges, pageOf } from './items.js'
 import { load } from './load.js'
 import { compareAndSet, get, op, put } from './op.js'
-import { type ClientOptions, type ClientTuning, tunedClient } from './options.js'
+import { type ClientOptions, type ClientTuning, resolvedClient } from './options.js'
 import type { Outcome } from './outcome.js'
 import { Shards } from './shards.js'
 import { staleReads } from './staleReads.js'
@@ -31,7 +31,7 @@ import { deleteIf, txnOf } from './txn.js'
  * const item = await client.get('greeting') // { key: 'greeting', value: Uint8Array, modRevision: 2, version: 1, … }
  */
 export const createClient = (clientOptions: ClientOptions): Client => {
-  const options = tunedClient(clientOptions)
+  const options = resolvedClient(clientOptions)
   const shards = new Shards(options)
   const closed$ = new AsyncSubject<true>()
   const stale = staleReads(options, shards, closed$)

@@ -86,7 +86,7 @@ const defaults: ClientTuning = {
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedClient = (options: ClientOptions): ClientOptions & ClientTuning => {
+export const resolvedClient = (options: ClientOptions): ClientOptions & ClientTuning => {
   const tuning = withClock(
     checked(options, defaults, {
       transport: having('send', 'watch'),

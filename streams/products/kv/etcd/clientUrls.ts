@@ -1,7 +1,7 @@
 import type { Server } from 'node:net'
 import type { ClientAddresses } from '../../../base/http/clientAddresses.js'
 import { originOf, urlAt } from '../../../base/http/connector.js'
-import type { TunedEtcd } from './options.js'
+import type { ResolvedEtcd } from './options.js'
 
 /** The address at which a server answers etcd's clients; null if it is not known. */
 export type ClientUrls = (id: string) => string | null
@@ -11,7 +11,7 @@ export type ClientUrls = (id: string) => string | null
  * unless any port would do. `listener` is where this server listens.
  */
 export const clientUrlsOf = (
-  { server: { id: self }, clientUrls, host, port, tls }: Pick<TunedEtcd, 'server' | 'clientUrls' | 'host' | 'port' | 'tls'>,
+  { server: { id: self }, clientUrls, host, port, tls }: Pick<ResolvedEtcd, 'server' | 'clientUrls' | 'host' | 'port' | 'tls'>,
   addresses: Pick<ClientAddresses, 'urlOf'>,
   listener: Pick<Server, 'address'>,
 ): ClientUrls => {

@@ -22,7 +22,7 @@ import { answerCall, type Method, type Methods } from './grpc.js'
 import { errorCodes } from './http2/frame.js'
 import { answerHttp } from './jsonGateway.js'
 import { memberChanges } from './memberChanges.js'
-import { type KvEtcdOptions, tunedEtcd, type TunedEtcd } from './options.js'
+import { type KvEtcdOptions, resolvedEtcd, type ResolvedEtcd } from './options.js'
 import { requiringLeader } from './requireLeader.js'
 import { budgetsOf } from './budget.js'
 import { unlessOutvoted } from './outvoted.js'
@@ -72,7 +72,7 @@ export interface EtcdListening extends Disposing {
  * kvEtcd({ server: kvServer, port: 7601, peers }).subscribe(({ port }) => console.log(`etcd's API at port ${port}`))
  */
 export const kvEtcd = (etcdOptions: KvEtcdOptions): Observable<EtcdListening> => {
-  const options = tunedEtcd(etcdOptions)
+  const options = resolvedEtcd(etcdOptions)
   return new Observable((subscriber) => {
     const begin = (ends: Ends<Server>): void =>
       void new Observable<EtcdListening>((inner) => listen(ends, options, inner)).subscribe(subscriber)
@@ -88,7 +88,7 @@ export const kvEtcd = (etcdOptions: KvEtcdOptions): Observable<EtcdListening> =>
 const limits = { keepAliveMs: 60_000, headersTimeoutMs }
 
 /** Serves until the returned function is called. */
-const listen = (ends: Ends<Server>, options: TunedEtcd, subscriber: Subscriber<EtcdListening>): TeardownLogic => {
+const listen = (ends: Ends<Server>, options: ResolvedEtcd, subscriber: Subscriber<EtcdListening>): TeardownLogic => {
   const { server, asksForCertificates, isCertified } = ends
   const isUnproven = unprovenAt(options, asksForCertificates)
   const lifetime = new Subscription()
@@ -165,7 +165,7 @@ const untilStopped = (methods: Methods, stopped$: Observable<never>): Methods =>
 
 /** What the services share, until `lifetime` is unsubscribed. */
 const contextOf = (
-  options: TunedEtcd,
+  options: ResolvedEtcd,
   { addresses, clientUrls, access }: Pick<EtcdContext, 'access' | 'clientUrls'> & { readonly addresses: ClientAddresses },
   lifetime: Subscription,
 ): EtcdContext => {
@@ -204,7 +204,7 @@ const contextOf = (
   }
 }
 
-const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: TunedEtcd): Methods => {
+const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: ResolvedEtcd): Methods => {
   const services = {
     'etcdserverpb.KV': kvService(context),
     'etcdserverpb.Watch': watchService(context),

@@ -112,7 +112,7 @@ export interface KvEtcdTuning extends Partial<ClientPortTuning> {
   readonly random: () => number
 }
 
-export type TunedEtcd = KvEtcdOptions & Required<KvEtcdTuning>
+export type ResolvedEtcd = KvEtcdOptions & Required<KvEtcdTuning>
 
 const defaults = {
   host: '127.0.0.1',
@@ -139,7 +139,7 @@ const defaults = {
 }
 
 /** The options with defaults. Throws `InvalidOption`. */
-export const tunedEtcd = (options: KvEtcdOptions): TunedEtcd =>
+export const resolvedEtcd = (options: KvEtcdOptions): ResolvedEtcd =>
   checked(options, { ...defaults, scheduler: defaultClock, random: Math.random }, etcdChecks())
 
 export const etcdChecks = () => ({

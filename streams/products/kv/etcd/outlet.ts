@@ -7,7 +7,7 @@ import { AnswerBudget, type Budgets } from './budget.js'
 export interface Outlet {
   /** True while the client takes no more bytes. */
   readonly paused$: Observable<boolean>
-  /** As `Call` has it. */
+  /** As `GrpcCall` has it. */
   readonly reserve: (bytes: number) => Observable<void>
   readonly write: (bytes: Uint8Array) => void
   readonly end: (last?: string) => void

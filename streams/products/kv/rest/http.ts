@@ -23,7 +23,7 @@ import { handler } from './handler.js'
 import { Histogram } from '../../../server/metrics/durations.js'
 import { type Handle, pipelined } from '../../../base/http/pipelining.js'
 import { failUnlessListening, unusable } from '../../../base/http/listenError.js'
-import { type KvHttpOptions, type TunedHttp, tunedHttp } from './options.js'
+import { type KvHttpOptions, type ResolvedHttp, resolvedHttp } from './options.js'
 import { peersOf } from '../gateway/peers.js'
 import { rebuilding } from '../gateway/rebuilding.js'
 import { machineMembers } from './machineMembers.js'
@@ -71,7 +71,7 @@ const maxHeaderBytes = 20 << 10
  * kvHttp({ server: kvServer, port: 7401, peers }).subscribe(({ url }) => console.log(`listening at ${url}`))
  */
 export const kvHttp = (httpOptions: KvHttpOptions): Observable<KvListening> => {
-  const options = tunedHttp(httpOptions)
+  const options = resolvedHttp(httpOptions)
   return new Observable((subscriber) => {
     const begin = (ends: Ends<Server>): void =>
       void new Observable<KvListening>((inner) => listen(ends, options, inner)).subscribe(subscriber)
@@ -85,7 +85,7 @@ export const kvHttp = (httpOptions: KvHttpOptions): Observable<KvListening> => {
 }
 
 /** Serves until the returned function is called. With users, it refuses everyone until they are known. */
-const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<KvListening>): TeardownLogic => {
+const listen = (ends: Ends<Server>, options: ResolvedHttp, subscriber: Subscriber<KvListening>): TeardownLogic => {
   const { server, connector } = ends
   const { groups } = options
   const main = groupHandler(contextOf(ends, options), groups)
@@ -147,7 +147,7 @@ const groupHandler = (context: HttpContext, groups: ShardedServer | null = null)
   return { context, ofMachine, handle: handler(context, dashboard), handleForMachine: handler(ofMachine, dashboard), stop }
 }
 
-const contextOf = ({ connector, asksForCertificates, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {
+const contextOf = ({ connector, asksForCertificates, isCertified }: Ends<Server>, options: ResolvedHttp): HttpContext => {
   const addresses = new ClientAddresses(options.peers, options.tls !== null)
   return {
     options,
@@ -181,7 +181,7 @@ const makerOf = (bounds: ServerOptions): ServerMaker<Server> => ({
   secure: (tls) => createSecureServer({ ...bounds, ...tls }),
 })
 
-const boundsOf = ({ headersTimeoutMs, requestTimeoutMs, keepAliveMs }: TunedHttp): ServerOptions => ({
+const boundsOf = ({ headersTimeoutMs, requestTimeoutMs, keepAliveMs }: ResolvedHttp): ServerOptions => ({
   maxHeaderSize: maxHeaderBytes,
   headersTimeout: headersTimeoutMs,
   requestTimeout: requestTimeoutMs,
@@ -204,7 +204,7 @@ const serveOver = (server: Server, context: HttpContext, answer: Handle): void =
  * Answers bytes that are not HTTP or that came too slowly. There is no request to answer, so it writes to the socket.
  * Like `lingeringClose` it reads for a while, and then closes both directions: the client may never close its own.
  */
-const refuseConnection = (error: NodeJS.ErrnoException, socket: Duplex, { scheduler, lingerMs }: TunedHttp): void => {
+const refuseConnection = (error: NodeJS.ErrnoException, socket: Duplex, { scheduler, lingerMs }: ResolvedHttp): void => {
   // Other errors end a connection, or come before its TLS handshake is over.
   const isReadable = /^(HPE|ERR_HTTP)_/.test(error.code ?? '')
   if (!socket.writable || !isReadable) return void socket.destroy()

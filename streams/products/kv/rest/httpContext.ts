@@ -12,7 +12,7 @@ import type { Gateway } from '../gateway/gateway.js'
 import type { GatewayOutcome, NotLeader } from '../gateway/outcome.js'
 import type { GatewayRequest } from '../gateway/request.js'
 import type { Groups } from '../router/groups.js'
-import type { TunedHttp } from './options.js'
+import type { ResolvedHttp } from './options.js'
 import type { Listener, ListenerCounts } from '../../../base/http/listenerLimits.js'
 import type { EventBudget } from './eventBudget.js'
 import type { Write } from '../../../../src/products/kv/keyValue.js'
@@ -20,7 +20,7 @@ import type { Once } from '../oncePerTurn.js'
 
 /** Everything that the parts of the HTTP server share. */
 export interface HttpContext extends Listener {
-  readonly options: TunedHttp
+  readonly options: ResolvedHttp
   /** The machine of a sharded store, if the requests are about all groups that it has; else null. */
   readonly machine: ShardedServer | null
   /** Where each server answers clients. */

@@ -8,7 +8,7 @@ import type { ShardStep } from '../../../../src/products/kv/shards/steps.js'
 import { present } from '../../../base/rx/present.js'
 import type { Membership } from '../../../server/contract/membershipRequest.js'
 import { isReplicaIn } from '../../../storage/replica.js'
-import { membersIn, settledIn } from '../shards/leading.js'
+import { membersIn, appliedConfiguration } from '../shards/leading.js'
 import type { ShardedServer } from '../shards/shardedServer.js'
 import type { Gateway } from '../gateway/gateway.js'
 import { type ChangeOutcome, Members, type MembersOptions } from '../gateway/members.js'
@@ -93,7 +93,7 @@ const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Mem
   const added = add.map((server) => (typeof server === 'string' ? server : server.id))
   return concat(raft.state$, unknownEnd$).pipe(
     first((state) => {
-      const configuration = settledIn(state)
+      const configuration = appliedConfiguration(state)
       if (configuration === null) return false
       const ids: ReadonlyArray<string> = membersOf(configuration).map(({ id }) => id)
       const shards = present(map$)

@@ -202,10 +202,10 @@ const defaults: Required<KvHttpTuning> = {
   scheduler: defaultClock,
 }
 
-export type TunedHttp = KvHttpOptions & Required<KvHttpTuning>
+export type ResolvedHttp = KvHttpOptions & Required<KvHttpTuning>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
+export const resolvedHttp = (options: KvHttpOptions): ResolvedHttp => {
   const tuning = checked(options, defaults, {
     server: having('submit', 'submitAll', 'watch', 'store'),
     port: whole(0, 65_535),

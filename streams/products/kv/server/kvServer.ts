@@ -44,7 +44,7 @@ import { keyChecks } from './keyChecks.js'
 import { leaseClock } from './leaseClock.js'
 import { onClock } from './onClock.js'
 import { peerAnswers } from './peerAnswers.js'
-import { knownKvServerOptions, type KvServerOptions, tunedKvServer } from './options.js'
+import { knownKvServerOptions, type KvServerOptions, resolvedKvServer } from './options.js'
 import { reads } from './reads.js'
 import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } from '../reply.js'
 import { endingCopies, type OtherGroups, withLeasesOfRoot, withLeasesOfShard } from './shardLeases.js'
@@ -158,13 +158,13 @@ export const kvServerOver = (
   options: KvServerOptions,
   { prefix$, usersTaken, others, ...wiring }: Sharding & SharedWiring = {},
 ): KvServer => {
-  const tuned = tunedKvServer(options)
-  const { scheduler, maxBatchReplyBytes } = tuned
-  const { parts, snapshots, layout, keepReplayShort }: ServerState = serverState(tuned, () => raft)
+  const resolved = resolvedKvServer(options)
+  const { scheduler, maxBatchReplyBytes } = resolved
+  const { parts, snapshots, layout, keepReplayShort }: ServerState = serverState(resolved, () => raft)
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler) } = parts
   const { raft, checks, takeSnapshot } = replicatedService<KvResult, HashChecks>(
     {
-      ...tuned,
+      ...resolved,
       // Other servers ask for their clients (gateway/peers.ts).
       answer: (question) => answerPeers(question),
       stateMachineVersion: commandVersion,
@@ -178,12 +178,12 @@ export const kvServerOver = (
       store$,
       snapshot,
       reporting: reporting({ isRestoring }),
-      takeOver: takeOverFor(tuned),
-      checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }),
+      takeOver: takeOverFor(resolved),
+      checksOf: (service) => keyChecks({ ...resolved, ...service, store$, isRestoring }),
     },
   )
   const store = (): KvStore => store$.value
-  const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)
+  const { requests, watches, clock, readIndex } = serving(resolved, raft, parts, checks, usersTaken, others)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
   const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm, layout })
   const close = (): Close<StopReason> => thenClosed(raft.close(), closed, scheduler)
@@ -191,15 +191,15 @@ export const kvServerOver = (
 
   return {
     id: raft.id,
-    group: tuned.group ?? rootGroup,
+    group: resolved.group ?? rootGroup,
     raft,
     start: () => {
       raft.start()
-      const work = { ...tuned, role$: raft.role$, store, propose: (command: Uint8Array) => raft.propose(command) }
+      const work = { ...resolved, role$: raft.role$, store, propose: (command: Uint8Array) => raft.propose(command) }
       keeping ??= merge(
         beginning({ ...work, readIndex, version$: raft.stateMachineVersion$, ...(prefix$ && { prefix$ }) }),
         housekeeping(work),
-        diskAlarms({ ...tuned, raft, store, shrink: takeSnapshot }),
+        diskAlarms({ ...resolved, raft, store, shrink: takeSnapshot }),
         keepReplayShort(takeSnapshot),
         checks.run$,
         clock.run$,
@@ -217,7 +217,7 @@ export const kvServerOver = (
     hashAlarm$: checks.alarm$,
     isOutvoted: () => checks.isStopped$.value,
     shrink: () => takeSnapshot().pipe(mergeMap(() => defragmenting(raft, parts))),
-    space: () => spaceOf(store(), parts, tuned.quotaBytes),
+    space: () => spaceOf(store(), parts, resolved.quotaBytes),
     submit: (request, how) => {
       if (how !== undefined) checkNames(how, ['consistency', 'forwards', 'waitsForLeader'])
       return requests.submit(request, how)
@@ -234,14 +234,14 @@ const spaceOf = ({ liveBytes, limits }: KvStore, { usedBytes }: KvStateParts, qu
 
 /** The parts of a server that answer clients. */
 const serving = (
-  tuned: ReturnType<typeof tunedKvServer>,
+  resolved: ReturnType<typeof resolvedKvServer>,
   raft: Raft<Uint8Array, KvResult>,
   { store$, isRestoring }: KvStateParts,
   { isStopped$ }: HashChecks,
   usersTaken: Sharding['usersTaken'],
   others: Sharding['others'],
 ) => {
-  const { scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = tuned
+  const { scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = resolved
   const store = (): KvStore => store$.value
   const propose = (command: Uint8Array): Proposal<KvResult> => raft.propose(command)
   let leader: NodeId | null = null
@@ -260,17 +260,17 @@ const serving = (
     if (isOutvoted()) return outvoted()
     return leader === raft.id || (forwards && leader !== null) ? null : { _tag: 'NotLeader', leader }
   }
-  const clock = leaseClock({ ...tuned, role$: raft.role$, store, store$, propose, graceMs: electionTimeoutMs.max })
+  const clock = leaseClock({ ...resolved, role$: raft.role$, store, store$, propose, graceMs: electionTimeoutMs.max })
   const requests = executor({
     store,
     propose,
     refusal,
     isOutvoted,
     ...(usersTaken && { usersTaken }),
-    ...(others && { withLeases: (tuned.group === rootGroup ? withLeasesOfRoot : withLeasesOfShard)(others, store) }),
+    ...(others && { withLeases: (resolved.group === rootGroup ? withLeasesOfRoot : withLeasesOfShard)(others, store) }),
     version$: raft.stateMachineVersion$,
     scheduler,
-    read: reads({ ...tuned, readIndex, store }),
+    read: reads({ ...resolved, readIndex, store }),
     onClock: onClock({ clock, store, readIndex }),
   })
   const applied$ = raft.state$.pipe(map(({ lastApplied }) => (isRestoring() ? 0 : lastApplied)))

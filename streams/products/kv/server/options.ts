@@ -140,8 +140,8 @@ const checks = {
 }
 
 /** Fills in the defaults and checks the options; `createRaft` checks its own. Throws `InvalidOption`. */
-export const tunedKvServer = (options: KvServerOptions) => {
-  const tuned = withDefaults(
+export const resolvedKvServer = (options: KvServerOptions) => {
+  const resolved = withDefaults(
     {
       ...kvServerDefaults,
       state: stateInMemory,
@@ -157,8 +157,8 @@ export const tunedKvServer = (options: KvServerOptions) => {
     },
     options,
   )
-  check<Pick<KvServerOptions, keyof typeof checks>>(tuned, checks)
-  return withClock(tuned)
+  check<Pick<KvServerOptions, keyof typeof checks>>(resolved, checks)
+  return withClock(resolved)
 }
 
 export const kvServerNames = () => [...without(serviceNames(), ['answer']), ...namesIn(checks)] as const

@@ -7,7 +7,7 @@ import type { SnapshotOptions } from '../../../sinks/snapshotPolicy.js'
 import { snapshotStore } from '../../../storage/snapshotStore.js'
 import { decodeJson, encodeQuestion } from '../question.js'
 import { bytesOf, hasSpaceForImage } from './images.js'
-import type { tunedKvServer } from './options.js'
+import type { resolvedKvServer } from './options.js'
 import { ImageReceiver } from './receivingImages.js'
 import { sendingImages, type SendingOptions } from './sendingImages.js'
 import { shortReplay } from './shortReplay.js'
@@ -24,12 +24,12 @@ export interface ServerState {
   readonly keepReplayShort: (takeSnapshot: () => Observable<unknown>) => Observable<never>
 }
 
-export const serverState = (tuned: ReturnType<typeof tunedKvServer>, raft: () => Pick<Raft, 'state$' | 'ask'>): ServerState => {
-  const { limits, scheduler, snapshots, quotaBytes, imagesFromBytes } = tuned
+export const serverState = (resolved: ReturnType<typeof resolvedKvServer>, raft: () => Pick<Raft, 'state$' | 'ask'>): ServerState => {
+  const { limits, scheduler, snapshots, quotaBytes, imagesFromBytes } = resolved
   const server = (): Server => present(raft().state$)!
   const mayBeImage = (store: KvStore): boolean => bytesOf(store) >= imagesFromBytes
   const writesImage = (store: KvStore): boolean => mayBeImage(store) && hasSpaceForImage(store, quotaBytes)
-  const parts = tuned.state({ limits, scheduler, writesImage })
+  const parts = resolved.state({ limits, scheduler, writesImage })
   const { images, store$, take, check } = parts
   const receiver = new ImageReceiver(images)
   const sending: SendingOptions = {

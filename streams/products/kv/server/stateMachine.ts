@@ -128,12 +128,12 @@ const maxUnpackedBytes = 8 << 20
 
 /** `kvStateMachine` may be the option `state` of a server, and then gets `writesImage` too. */
 const partsOf = (options: KvStateMachineOptions & Pick<KvStateOptions, 'writesImage'>): TimeSlicedMachineOptions<KvStore, KvResult> => {
-  const tuned = checked(
+  const resolved = checked(
     options,
     { limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 },
     { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole(), writesImage: optional(fn) },
   )
-  const { limits, scheduler, maxAppliesPerSlice } = tuned
+  const { limits, scheduler, maxAppliesPerSlice } = resolved
   let unpackedBytes = 0
   return {
     initial: () => emptyStore(limits),

@@ -88,10 +88,10 @@ export const watchFrom = (
   options: WatchOptions,
   catchingUp: Turns = scheduler,
 ): Observable<Changes> => {
-  const tuned = checked(options, { paused$: EMPTY, asked$: EMPTY, maxBehind: 10_000, joinBytes: 0 }, checks)
-  const { range, paused$, asked$, progressMs } = tuned
+  const resolved = checked(options, { paused$: EMPTY, asked$: EMPTY, maxBehind: 10_000, joinBytes: 0 }, checks)
+  const { range, paused$, asked$, progressMs } = resolved
   return new Observable((subscriber) => {
-    const watch = new Watch(subscriber, new RevisionReader(range, store$), scheduler, catchingUp, tuned)
+    const watch = new Watch(subscriber, new RevisionReader(range, store$), scheduler, catchingUp, resolved)
     subscriber.add(store$.subscribe({ next: (store) => watch.see(store), complete: () => subscriber.complete() }))
     subscriber.add(paused$.subscribe((isPaused) => watch.pause(isPaused)))
     subscriber.add(

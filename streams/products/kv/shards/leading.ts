@@ -50,7 +50,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
 
   const next = (): Observable<unknown> | null => {
     const [shards, state] = [present(map$), present(raft.state$)]
-    const configuration = state && settledIn(state)
+    const configuration = state && appliedConfiguration(state)
     if (shards === null || configuration === null || groupIn(shards, group) === undefined) return null
     // A later leader has reported, or the group was bootstrapped again without this replica.
     if (state!.currentTerm < groupIn(shards, group)!.toldAt.term || isStale(groupIn(shards, group)!, raft.id)) return null
@@ -69,7 +69,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
 
   const changed$ = merge(
     later(map$),
-    later(raft.state$.pipe(map(settledIn))),
+    later(raft.state$.pipe(map(appliedConfiguration))),
     later(server.store$.pipe(map(({ historyId }) => historyId))),
     later(server.store$.pipe(map(({ auth }) => auth))),
   )
@@ -83,7 +83,7 @@ export const later = <T>(value$: Observable<T>): Observable<T> => value$.pipe(di
  * The members in the log; null until they are committed, and all before them is applied. A new leader that has not
  * caught up would undo the changes of the former one.
  */
-export const settledIn = ({ log, lastApplied }: Server): Simple | null =>
+export const appliedConfiguration = ({ log, lastApplied }: Server): Simple | null =>
   log.configurationIndex <= lastApplied && log.configuration._tag === 'Simple' ? log.configuration : null
 
 export const membersIn = ({ voters, learners }: Simple): Members => ({

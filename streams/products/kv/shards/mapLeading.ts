@@ -11,7 +11,7 @@ import { duringLead } from '../../../server/life/whileLeading.js'
 import { present } from '../../../base/rx/present.js'
 import type { ServerToAdd } from '../../../server/contract/membershipRequest.js'
 import type { Store } from '../../store/createStore.js'
-import { later, membersIn, settledIn } from './leading.js'
+import { later, membersIn, appliedConfiguration } from './leading.js'
 import { mapSlice } from './mapSlice.js'
 import { silence } from './silence.js'
 import { stepwise } from './stepwise.js'
@@ -34,7 +34,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
   const isRecent = (): boolean => present(raft.stateMachineVersion$)! >= mapVersion
   const next = (): Observable<unknown> | null => {
     const state = present(raft.state$)
-    const configuration = state && settledIn(state)
+    const configuration = state && appliedConfiguration(state)
     if (configuration === null) return null
     const { shards } = store.getState()
     const members = membersIn(configuration)
@@ -55,7 +55,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
     // A machine that is removed hears nothing more. First some heartbeats inform it that its replicas have left.
     return changed$.pipe(take(1), timeout({ first: state!.settings.electionTimeoutMs.min, scheduler, with: changing }))
   }
-  const changed$ = merge(later(store.state$), later(raft.state$.pipe(map(settledIn))))
+  const changed$ = merge(later(store.state$), later(raft.state$.pipe(map(appliedConfiguration))))
   /**
    * Tells the map who has not answered for `afterMs`, and who answers again. `commandOf` gives null if that changes
    * nothing.

@@ -39,22 +39,22 @@ const founders: Check = (name, value) => {
 }
 
 /** Fills in the defaults and checks the options; the servers check theirs. Throws `InvalidOption`. */
-export const tunedShardedServer = (given: ShardedServerOptions) => {
+export const resolvedShardedServer = (given: ShardedServerOptions) => {
   const names = without(kvServerNames(), ['id', 'network', 'storage'])
   const options = known(given, [...names, 'host', 'machines', 'copies', 'lostAfterMs'], { advice: serverAdvice })
-  const tuned = withDefaults(
+  const resolved = withDefaults(
     { copies: 3, lostAfterMs: 600_000, maxCommandBytes: defaultTuning.maxCommandBytes, scheduler: defaultClock },
     options,
   )
-  const { host, machines, copies, lostAfterMs } = tuned
+  const { host, machines, copies, lostAfterMs } = resolved
   check(
-    { host, machines, copies, lostAfterMs, scheduler: tuned.scheduler },
+    { host, machines, copies, lostAfterMs, scheduler: resolved.scheduler },
     { host: having('group', 'groups', 'remove'), machines: founders, copies: whole(), lostAfterMs: orNull(whole(0)), scheduler },
   )
   // A machine that answers is silent between two heartbeats too.
-  const { max } = tuned.electionTimeoutMs ?? defaultTuning.electionTimeoutMs
+  const { max } = resolved.electionTimeoutMs ?? defaultTuning.electionTimeoutMs
   return {
-    ...withClock(tuned),
+    ...withClock(resolved),
     silentAfterMs: Math.max(2_000, 2 * max),
     lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max),
   }

@@ -39,7 +39,7 @@ export const unknownEnd$ = throwError(() => new DispatchError({ _tag: 'Indetermi
 const forsakenMs = 5_000
 
 /** An action that makes no step for so long says what it waits for. */
-const patienceMs = 2_000
+const reportAfterMs = 2_000
 
 type MapStore = Pick<Store<{ readonly shards: ShardMap }>, 'dispatch' | 'getState' | 'state$' | 'raft'>
 
@@ -127,7 +127,7 @@ const lasting = (waits$: Observable<ReadonlyArray<Waiting>>, scheduler: Schedule
     const said = new Map<number, string>()
     return waits$.pipe(
       distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
-      switchMap((waits) => (waits.length === 0 ? EMPTY : timer(patienceMs, scheduler).pipe(mergeMap(() => waits)))),
+      switchMap((waits) => (waits.length === 0 ? EMPTY : timer(reportAfterMs, scheduler).pipe(mergeMap(() => waits)))),
       filter(({ group, reason }) => said.get(group) !== reason),
       tap(({ group, reason }) => said.set(group, reason)),
     )

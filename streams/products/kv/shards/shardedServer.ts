@@ -27,7 +27,7 @@ import { leading } from './leading.js'
 import { callingOff, dividing, joining, type MapAction, movingReplica, readmitting, recovering, retiring } from './mapActions.js'
 import { mapLeading } from './mapLeading.js'
 import { mapSlice, mapStore } from './mapSlice.js'
-import { type ShardedServerOptions, tunedShardedServer } from './options.js'
+import { type ShardedServerOptions, resolvedShardedServer } from './options.js'
 import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
 import { rebootstrap } from './rebootstrap.js'
@@ -132,13 +132,13 @@ export interface ForceOptions extends WaitOptions {
  * await lastValueFrom(all[0]!.divide('/events/')) // these keys have a group of their own now
  */
 export const createShardedServer = (options: ShardedServerOptions): ShardedServer => {
-  const { host, machines, copies, lostAfterMs, silentAfterMs, otherBytes, ...tuned } = tunedShardedServer(options)
-  const { maxCommandBytes, scheduler, random = Math.random } = tuned
+  const { host, machines, copies, lostAfterMs, silentAfterMs, otherBytes, ...resolved } = resolvedShardedServer(options)
+  const { maxCommandBytes, scheduler, random = Math.random } = resolved
   const server = (group: number): KvServer | undefined => replicas.servers$.value.get(group)
   /** Machines ask each other over the connections of the map. The first byte says about what. */
   const answer = (question: Uint8Array): Observable<Uint8Array> =>
     question[0] === aboutLeases ? answerAboutLeases(question, server) : takingCopies(server)(question)
-  const { store } = storeOf({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore }, {})
+  const { store } = storeOf({ ...resolved, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore }, {})
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
   /** Each machine is a member of the map's group, whose log has the addresses. */
@@ -152,9 +152,9 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   const others = otherGroups({ raft: store.raft, shards, server, scheduler })
 
   const serverOf = (group: number, parts: Group): KvServer =>
-    (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
+    (group === rootGroup ? rootServer : shardServer)({ ...resolved, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
   const onServer = (group: number, server: KvServer): void => {
-    if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
+    if (typeof resolved.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
     const report = (one: Report): Observable<unknown> =>
       store.dispatch(mapSlice.reported({ ...one, by: { group, machine: host.id } })).progress$
     const work = { group, server, map$, memberOf, report, maxCommandBytes, scheduler }

@@ -47,7 +47,7 @@ export interface HashChecks {
 }
 
 /** An alarm is not announced if it ends within this time, as one does in a log that is replayed. */
-const settleMs = 1_000
+const auditMs = 1_000
 
 /** The hash checks of a server, for the key/value store and for `rxraft/store` (docs/conditions.md#hash-checks). */
 export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
@@ -75,7 +75,7 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
   const hasChanged = (): boolean => alarm()?.message !== alarm$.value?.message
   const announcing$ = change$.pipe(
     filter(hasChanged),
-    auditTime(settleMs, scheduler),
+    auditTime(auditMs, scheduler),
     filter(hasChanged),
     map(alarm),
     tap((found) => {

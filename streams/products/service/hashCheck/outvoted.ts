@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { memberOf } from '../../../../src/raft/state/configuration.js'
 import { isOutvoted } from '../../../../src/products/service/hashCheck/hashCheck.js'
 import type { Protocol } from '../../../loop/router.js'
-import type { ServerStates } from '../../../server/life/milestones.js'
+import type { ServerStates } from '../../../server/life/majorChanges.js'
 import type { HashChecked } from './checking.js'
 
 /*

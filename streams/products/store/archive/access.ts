@@ -9,12 +9,12 @@ import {
   segmentsAfter,
 } from '../../../../src/products/store/archive/names.js'
 import { messageOf } from '../../../storage/disk/errors.js'
-import { callOnce, callPatiently, hasCode, type Patience } from './calls.js'
+import { callOnce, callWithRetries, hasCode, type CallContext } from './calls.js'
 import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
 
 /* How a reader lists and gets objects. It tells a sink that fails from an object that is missing. */
 
-export interface SinkAccess extends Patience {
+export interface SinkAccess extends CallContext {
   readonly sink: ArchiveSink
   /** Receives the number of objects that a running listing has found. */
   readonly onListed?: (count: number) => void
@@ -31,7 +31,7 @@ export class WithheldObject extends ArchiveError {}
 
 /** Calls the sink, with retries and a time limit. `failure` begins the message of the error. */
 export const askSink = <T>(access: SinkAccess, failure: string, call: (options: SinkCallOptions) => Promise<T>): Promise<T> =>
-  callPatiently(access, call).catch((error: unknown) => {
+  callWithRetries(access, call).catch((error: unknown) => {
     throw access.signal?.aborted === true ? error : new SinkFailure('Unreadable', `${failure}: ${messageOf(error)}`)
   })
 
@@ -122,7 +122,7 @@ export const getObject = async (access: SinkAccess, name: string, others: Readon
       throw error
     }
   }
-  const data = await callPatiently(access, getIfPresent).catch(async (error: unknown) => {
+  const data = await callWithRetries(access, getIfPresent).catch(async (error: unknown) => {
     if (await deliversAny(access, others)) throw new WithheldObject('Unreadable', `The object ${name} cannot be read: ${messageOf(error)}`)
     if (access.signal?.aborted === true) throw access.signal.reason
     throw new SinkFailure('Unreadable', `The sink fails to deliver ${name}. Try again when the sink works. Its error: ${messageOf(error)}`)

@@ -14,10 +14,10 @@ export interface ArchiveOptions {
   readonly keepMs?: number | undefined
 }
 
-export type TunedArchive = WriterSettings & Pick<ArchiveOptions, 'sink'>
+export type ResolvedArchive = WriterSettings & Pick<ArchiveOptions, 'sink'>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedArchive = (options: ArchiveOptions): TunedArchive => {
+export const resolvedArchive = (options: ArchiveOptions): ResolvedArchive => {
   record('archive', options)
   if ('put' in options) throw new InvalidOption('archive', 'is a sink: write { sink }')
   checkNames(options, ['sink', 'everyMs', 'keepMs'], { within: 'archive' })

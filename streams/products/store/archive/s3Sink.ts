@@ -4,7 +4,7 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { checkNames } from '../../../../src/options/names.js'
 import type { ListedObject } from '../../../../src/products/store/archive/names.js'
 import { realClock } from '../../../base/time/clock.js'
-import { callPatiently, SinkRefusal } from './calls.js'
+import { callWithRetries, SinkRefusal } from './calls.js'
 import { type ArchiveSink, type SinkCallOptions, takingLimit } from './sink.js'
 import { checksumHeaderOf, transfer } from './transfer.js'
 
@@ -123,7 +123,7 @@ const listBucket = async (
     if (next === null || found.length >= limit) return found
     onProgress?.(found.length)
     // The caller could only begin anew, and among a thousand pages one is likely to fail again.
-    xml = await callPatiently({ scheduler: realClock, signal }, (options) =>
+    xml = await callWithRetries({ scheduler: realClock, signal }, (options) =>
       get(`${query}&continuation-token=${encodeURIComponent(next)}`, options),
     )
   }

@@ -66,9 +66,9 @@ export const writeArchive = (input$: Observable<WriterEvent>, context: TaskConte
 
 const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && !isBehindBase(state)
 
-/** Vouched entries show that a running leader shares this sink. A follower would only repeat that leader's deletes. */
-const leavesRetentionToLeader = ({ role, vouched, problems }: WriterState): boolean =>
-  role === 'Follower' && vouched.entries.size > 0 && problems.retention === null
+/** Promised entries show that a running leader shares this sink. A follower would only repeat that leader's deletes. */
+const leavesRetentionToLeader = ({ role, promised, problems }: WriterState): boolean =>
+  role === 'Follower' && promised.entries.size > 0 && problems.retention === null
 
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context

@@ -4,7 +4,7 @@ import type { Response } from '../../../../src/products/store/dispatch/outbox.js
 import { findAnswer, isFence } from '../../../../src/products/store/log/batches.js'
 import { isReduce, type LoggedReduce, reduceEntry } from '../../../../src/products/store/log/entry.js'
 import type { ReplicaState } from '../../../../src/products/store/log/replica.js'
-import { milestonesOf, type ServerStates } from '../../../server/life/milestones.js'
+import { majorChangesOf, type ServerStates } from '../../../server/life/majorChanges.js'
 import type { Execute } from './executor.js'
 import type { Send } from './outbox.js'
 
@@ -44,7 +44,7 @@ export const sendingBoundBatches =
         wasSent ||= mayBeApplied
         onAttempt?.(mayBeApplied)
       })
-      const afterTerm$ = milestonesOf(state$).pipe(
+      const afterTerm$ = majorChangesOf(state$).pipe(
         filter((server) => !leads(server) || server.currentTerm !== term),
         take(1),
         concatMap(() => (wasSent ? fence(entry) : of(unapplied))),

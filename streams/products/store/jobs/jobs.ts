@@ -28,7 +28,7 @@ import { wallNowOf } from '../../../base/time/clock.js'
 import { warn } from '../../../base/warn.js'
 import { randomId } from '../../service/randomId.js'
 import type { LeaderWork } from '../../../server/life/leaderWork.js'
-import type { ServerStates } from '../../../server/life/milestones.js'
+import type { ServerStates } from '../../../server/life/majorChanges.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
 import type { Command } from '../define/slice.js'
 import { type Dispatched, DispatchError } from '../dispatch/dispatch.js'
@@ -38,13 +38,13 @@ import type { RootReducer } from '../../../../src/products/store/reduce/rootRedu
 import type { State } from '../../../../src/values/state.js'
 import type { ReplicaState, StoreResult } from '../../../../src/products/store/log/replica.js'
 import { type DueContext, dueRuns, indexIn } from './due/due.js'
-import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
+import { type AnyDueOptions, type DueEvent, type DueOptions, resolvedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
 import { HangWatch } from './hangWatch.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
 import { RunMarkers } from './runMarkers.js'
 import { failureText, type Runs } from './runs.js'
-import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, tunedSchedule } from './schedule.js'
+import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, resolvedSchedule } from './schedule.js'
 import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } from './singleton.js'
 import { warnIfUnheld } from './unheld.js'
 import type { CodeMonitor, WatchRun } from '../codeMonitor.js'
@@ -95,7 +95,7 @@ interface JobsContext {
   readonly store$: BehaviorSubject<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
   /** Emits once, when no activation is in progress. */
-  readonly settled$: Observable<unknown>
+  readonly waitEnded$: Observable<unknown>
   readonly version: number
   readonly maxPending: number
   readonly runs: Runs
@@ -171,7 +171,7 @@ const createSchedule =
   (name, options, work) => {
     const { raft, store$, propose, scheduler, onTrouble, codeMonitor } = context
     checkJobName(name)
-    const tuned = tunedSchedule(options)
+    const resolved = resolvedSchedule(options)
     fn('work', work)
     const version$ = versionsFor(options, context)
     const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name))
@@ -184,7 +184,7 @@ const createSchedule =
           emit({ _tag: 'CutOff', at })
         }
         const mark = markers.inTerm(holding.term, runLog(name, holding.term, propose, store$))
-        return new ScheduleRunner(name, tuned, work, { ...context, holding, mark, hangWatch, onCutOff }).event$
+        return new ScheduleRunner(name, resolved, work, { ...context, holding, mark, hangWatch, onCutOff }).event$
       }).pipe(finalize(() => hangWatches.delete(hangWatch)))
     })
   }
@@ -194,11 +194,11 @@ const createDue =
   (store, name, options) => {
     const { raft, store$, propose, scheduler, onTrouble, codeMonitor } = context
     checkJobName(name)
-    const tuned = tunedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
+    const resolved = resolvedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
     const version$ = versionsFor(options, context)
     const dispatch: DueContext['dispatch'] = (command) => store.dispatch(command).progress$
     return defer(() => {
-      const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
+      const report = new DueReport(name, () => indexIn(store$.value.state, resolved), onTrouble, scheduler)
       const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name, Boolean))
       dueReports.add(report)
       return runSingleton<DueEvent>(context, name, version$, (holding, emit) => {
@@ -208,7 +208,7 @@ const createDue =
         }
         const log = runLog(name, holding.term, propose, store$)
         const mark = markers.inTerm(holding.term, log)
-        return dueRuns(name, tuned, { ...context, ...holding, dispatch, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
+        return dueRuns(name, resolved, { ...context, ...holding, dispatch, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
           tap((event) => report.add(event)),
         )
       }).pipe(finalize(() => dueReports.delete(report)))
@@ -233,10 +233,10 @@ const warnOfFailure = (name: string, error: unknown): void =>
   )
 
 /** Emits each active version under which a job may run. Throws `InvalidOption`. */
-const versionsFor = (options: JobOptions, { settled$, store$, version: own }: JobsContext): Observable<number> => {
+const versionsFor = (options: JobOptions, { waitEnded$, store$, version: own }: JobsContext): Observable<number> => {
   const { since } = withDefaults({ since: 1 }, options)
   whole(1, own)('since', since)
-  return settled$.pipe(
+  return waitEnded$.pipe(
     concatMap(() => store$),
     map(({ version }) => version),
     distinctUntilChanged(),

@@ -87,8 +87,8 @@ export type ScheduleEvent =
 const defaults: Required<Pick<ScheduleOptions, 'missed' | 'runs'>> = { missed: 'last', runs: 'atMostOnce' }
 
 /** Throws `InvalidOption`. */
-export const tunedSchedule = (options: ScheduleOptions) => {
-  const tuned = checked(options, defaults, {
+export const resolvedSchedule = (options: ScheduleOptions) => {
+  const resolved = checked(options, defaults, {
     since: optional(whole()),
     everyMs: optional(whole()),
     next: optional(fn),
@@ -96,9 +96,9 @@ export const tunedSchedule = (options: ScheduleOptions) => {
     runs: oneOf('atMostOnce', 'atLeastOnce'),
     timeoutMs: optional(whole()),
   })
-  const { everyMs = 0, next } = tuned
+  const { everyMs = 0, next } = resolved
   if ((everyMs === 0) === (next === undefined)) throw new InvalidOption('everyMs', 'or `next` must be given, and not both')
-  return { ...tuned, next: next ?? ((afterMs: number) => multipleAfter(everyMs, afterMs)) }
+  return { ...resolved, next: next ?? ((afterMs: number) => multipleAfter(everyMs, afterMs)) }
 }
 
 const graceMs = 5_000
@@ -157,7 +157,7 @@ export class ScheduleRunner {
 
   constructor(
     private readonly name: string,
-    private readonly options: ReturnType<typeof tunedSchedule>,
+    private readonly options: ReturnType<typeof resolvedSchedule>,
     private readonly work: (tick: Tick) => Work<unknown>,
     private readonly context: ScheduleContext,
   ) {

@@ -23,7 +23,7 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { HostSignal } from '../../../base/abort.js'
 import { type AsyncContext, presentContext, within } from '../../../base/asyncContext.js'
 import { once } from '../../../base/once.js'
-import { milestonesOf, type ServerStates } from '../../../server/life/milestones.js'
+import { majorChangesOf, type ServerStates } from '../../../server/life/majorChanges.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
 import type { ProposeJob } from './log.js'
 
@@ -86,7 +86,7 @@ export class Singletons {
       const term = server === null || this.#hasResigned || isStopped$.value ? null : termOf(server)
       if (term !== term$.value) term$.next(term)
     }
-    milestonesOf(state$).subscribe({ next: follow, complete: () => this.resign() })
+    majorChangesOf(state$).subscribe({ next: follow, complete: () => this.resign() })
     isStopped$.subscribe(() => follow(state$.current))
   }
 

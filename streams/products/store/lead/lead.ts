@@ -30,7 +30,7 @@ import { changesOf, Hot } from '../../../base/rx/hotInternals.js'
 import { transitions } from '../../../base/rx/transitions.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { plainSteps } from '../../../loop/throughImmer.js'
-import { milestonesOf, type ServerStates } from '../../../server/life/milestones.js'
+import { majorChangesOf, type ServerStates } from '../../../server/life/majorChanges.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
 import { inTimeSlices } from '../../../stateMachine/inTimeSlices.js'
 import { byTime } from '../../../stateMachine/timeSlices.js'
@@ -145,7 +145,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     }
     return merge(lead({ applied$, request$, halted$, reduce, propose, maxInflightBytes }), time$)
   }
-  return milestonesOf(state$).pipe(
+  return majorChangesOf(state$).pipe(
     changesOf((server) => (leads(server) ? server.currentTerm : null)),
     withLatestFrom(handedOverTerms(plainSteps(raft.inspect$), scheduler)),
     switchMap(([term, handedOver]) => (term === null ? EMPTY : leadIn(term, handedOver))),

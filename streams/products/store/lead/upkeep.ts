@@ -25,7 +25,7 @@ import { changesOf } from '../../../base/rx/hotInternals.js'
 import { repeatWhile } from '../../../base/rx/repeating.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { expiry } from '../../service/expiry.js'
-import { milestonesOf, type ServerStates } from '../../../server/life/milestones.js'
+import { majorChangesOf, type ServerStates } from '../../../server/life/majorChanges.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
 import { initialTooLarge } from '../../../../src/products/store/versions/migration.js'
 import type { ReplicaState, StoreResult } from '../../../../src/products/store/log/replica.js'
@@ -35,11 +35,11 @@ import { warningAboutOwnField, warningAboutPaths } from '../../../../src/product
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../../src/values/tableInternals.js'
 import { partAt } from '../../../../src/values/state.js'
-import { storeMilestones } from '../log/milestones.js'
+import { majorStoreChanges } from '../log/majorChanges.js'
 
 export interface UpkeepOptions extends LeaderConfig {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
-  readonly state$: Pick<ServerStates, 'milestone$'>
+  readonly state$: Pick<ServerStates, 'major$'>
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server leads, and its replica has the entries of all former terms. */
   readonly isCurrent$: Observable<boolean>
@@ -60,7 +60,7 @@ const warnAfterMs = 5_000
 /** The leader's background work. It performs its duties, and ends unused sessions. Emits nothing. */
 export const performDuties = (options: UpkeepOptions): Observable<never> => {
   const { raft, state$, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
-  const cluster$ = milestonesOf(state$).pipe(
+  const cluster$ = majorChangesOf(state$).pipe(
     distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
     map((server) => clusterSupportOf(server, store$.value)),
   )
@@ -108,7 +108,7 @@ const withTime = (entry: StoreEntry, wallNow: () => number): StoreEntry =>
 
 /** Emits when the replica may have another duty. It keeps no former state alive. */
 export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>
-  storeMilestones(store$).pipe(map(dutyInputsOf), distinctUntilChanged(hasSameItems))
+  majorStoreChanges(store$).pipe(map(dutyInputsOf), distinctUntilChanged(hasSameItems))
 
 const clusterSupportOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): ClusterSupport => {
   const configuration = log.configurationAt(commitIndex)
@@ -129,7 +129,7 @@ export const ownFieldWarnings = (
   store$: Observable<ReplicaState>,
   scheduler: SchedulerLike,
 ): Observable<string> =>
-  storeMilestones(store$).pipe(
+  majorStoreChanges(store$).pipe(
     changesOf((replica) => (replica.version === version && isWritable(replica) ? replica.paths : null)),
     map((paths) => paths && warningAboutOwnField(rootReducer.initial, paths)),
     switchMap((warning) => (warning === null ? EMPTY : timer(warnAfterMs, scheduler).pipe(map(() => warning)))),

@@ -6,7 +6,7 @@ import { pendingSkew } from '../../../../src/products/store/log/former/codeSkew.
 import type { ReplicaState } from '../../../../src/products/store/log/replica.js'
 import { isUnverified } from '../../../../src/products/store/versions/formerCode.js'
 import { changesOf } from '../../../base/rx/hotInternals.js'
-import { type StoreMilestone, storeMilestones } from './milestones.js'
+import { type MajorFields, majorStoreChanges } from './majorChanges.js'
 
 /* What a replica says while the log of an older release is raised. The probes show it, so it quotes no data. */
 
@@ -26,7 +26,7 @@ const awaitsReducers = waiting(
     'throw, raise `version` by one, and add the new fields in its migration.',
 )
 
-const whyUnwritable = (replica: StoreMilestone): Condition | null => {
+const whyUnwritable = (replica: MajorFields): Condition | null => {
   if (replica.version === 0 || isWritable(replica)) return null
   if (pendingSkew(replica) !== null) return awaitsReducers
   return isAlarmed(replica.hashCheck) ? awaitsAgreement : awaitsLeader
@@ -37,12 +37,12 @@ const unverified: Condition = {
   message: 'This replica has replayed a log of rxraft 0.3.0 or older, and does not lead until its state is compared with the others.',
 }
 
-const isVerified = (replica: StoreMilestone, self: ReplicaName): boolean =>
+const isVerified = (replica: MajorFields, self: ReplicaName): boolean =>
   isWritable(replica) && replica.hashCheck?.replicas.some((one) => isSameReplica(one, self) && one.hasReported) === true
 
 /** Emits `FormerFormat` or `Unverified`, and null when that ends. A replica that was verified once stays so. */
 export const formerFormatCondition = (store$: Observable<ReplicaState>, self: () => ReplicaName): Observable<Condition | null> =>
-  storeMilestones(store$).pipe(
+  majorStoreChanges(store$).pipe(
     takeWhile((replica) => !isVerified(replica, self()), true),
     changesOf((replica) => whyUnwritable(replica) ?? (isUnverified(replica, self()) ? unverified : null)),
   )
@@ -52,7 +52,7 @@ const warnAfterMs = 10_000
 
 /** Emits a warning each minute while commands wait for the format. */
 export const formerFormatWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
-  storeMilestones(store$).pipe(
+  majorStoreChanges(store$).pipe(
     changesOf(whyUnwritable),
     switchMap((why) => (why === null ? EMPTY : timer(warnAfterMs, 60_000, scheduler).pipe(map(() => why.message)))),
   )

@@ -8,7 +8,7 @@ import type { ReplicaState } from '../../../../src/products/store/log/replica.js
 import { codeSkewWarning, pendingSkew } from '../../../../src/products/store/log/former/codeSkew.js'
 import { blockingMs } from '../../../../src/products/store/log/attempts.js'
 import type { Heap } from '../../../../src/products/store/log/heap.js'
-import { storeMilestones } from './milestones.js'
+import { majorStoreChanges } from './majorChanges.js'
 
 /* The warnings of a store about its own state, size and speed. */
 
@@ -25,7 +25,7 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
 export const codeSkewWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
-  storeMilestones(store$).pipe(
+  majorStoreChanges(store$).pipe(
     changesOf(pendingSkew),
     switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => codeSkewWarning(found))))),
   )
@@ -44,7 +44,7 @@ export const sizeWarnings = (
 ): Observable<string> => {
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     afterReplay(raft, store$.pipe(filter(isSo))).pipe(throttleTime(repeatMs, scheduler), map(say))
-  const mismatch$ = storeMilestones(store$).pipe(
+  const mismatch$ = majorStoreChanges(store$).pipe(
     changesOf(({ mismatch }) => mismatch),
     filter((mismatch) => mismatch !== null),
     map(

@@ -6,7 +6,7 @@ import type { App, AppState } from '../app.js'
 import { buildOwnIndexes, makeVersionSpec } from '../../../../src/products/store/versions/migration.js'
 import { limitOfMigration, problemOfMigration } from '../../../../src/products/store/versions/trial.js'
 import { tryTwice } from '../versions/trials.js'
-import { type StoreOptions, tunedStore } from '../options.js'
+import { type StoreOptions, resolvedStore } from '../options.js'
 import { RootReducer } from '../../../../src/products/store/reduce/rootReducer.js'
 import { replicaOf } from '../log/snapshots.js'
 import { BackupError, contentsIn } from '../../../replica/backup/format.js'
@@ -29,7 +29,7 @@ export const tryMigration = async <A extends App & { readonly maxStateBytes?: nu
   app: A,
 ): Promise<AppState<A>> => {
   const given = known(app as App & { readonly maxStateBytes?: number }, [...appNames, 'maxStateBytes'])
-  const { slices, version, migrations, maxStateBytes, scheduler } = tunedStore(given as StoreOptions<App['slices']>)
+  const { slices, version, migrations, maxStateBytes, scheduler } = resolvedStore(given as StoreOptions<App['slices']>)
   const code = { rootReducer: new RootReducer(slices), version, migrations }
   const { base, snapshot } = contentsIn(inMemory(await bytesOf(backup)))
   const data = snapshot.subarray(0, snapshot.length)

@@ -15,7 +15,7 @@ import { dataIn, othersIn, type Own, ownNames, replicaNames, type ReplicaOptions
 import { overloadAt } from '../../../replica/overload.js'
 import { opening, openReplica, type Replica } from '../../../replica/replica.js'
 import type { Platform } from '../../../replica/runtime.js'
-import { type Site, siteOf } from '../../../replica/site.js'
+import { type ReplicaResources, createResources } from '../../../replica/resources.js'
 import { abstentionAt, archiveAt, restartsAt } from './storeParts.js'
 import { without } from '../../../../src/options/names.js'
 import { checkSnapshotLimits } from '../../../server/optionNames.js'
@@ -51,19 +51,23 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
   platform: Platform & { readonly storeOf: typeof storeOf<Slices> },
   given: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => {
-  const site = siteOf(platform, given)
+  const resources = createResources(platform, given)
   const data = dataIn(given.data)
-  const options = storeOptionsIn(given, site)
-  const archive = given.archive === undefined ? undefined : archiveAt(site, data, given.archive, options.drainMs)
-  const restarts = restartsAt(site, data, options, archive?.backlog)
+  const options = storeOptionsIn(given, resources)
+  const archive = given.archive === undefined ? undefined : archiveAt(resources, data, given.archive, options.drainMs)
+  const restarts = restartsAt(resources, data, options, archive?.backlog)
   // The state machine is wrapped by the restarts, and then by the abstention.
-  const abstention = abstentionAt(site, restarts.createMachine)
-  const monitor = createMonitor({ scheduler: given.scheduler, warn: options.onTrouble, inform: (line) => site.events.notice(line, 'info') })
-  const overload = overloadAt(site)
+  const abstention = abstentionAt(resources, restarts.createMachine)
+  const monitor = createMonitor({
+    scheduler: given.scheduler,
+    warn: options.onTrouble,
+    inform: (line) => resources.events.notice(line, 'info'),
+  })
+  const overload = overloadAt(resources)
   const { store, internals } = platform.storeOf(
-    { ...options, id: site.id, network: site.network, storage: restarts.storage, codeMonitor: monitor },
+    { ...options, id: resources.id, network: resources.network, storage: restarts.storage, codeMonitor: monitor },
     {
-      shared: site.wiring,
+      shared: resources.wiring,
       reporting,
       takeOver: takingOver,
       queueWatch: overload,
@@ -74,12 +78,12 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
       afterStop$: archive?.lastUpload$,
     },
   )
-  return openReplica(site, {
+  return openReplica(resources, {
     server: store,
     internals,
     raft: store.raft,
     parts: [storeHealth, storeMetrics, restarts, abstention, monitor, overload, archive ?? {}],
-    readIndex: internals.settledReadIndex,
+    readIndex: internals.readIndexAfterWait,
     // A replica that needs the leader's snapshot cannot finish its replay alone.
     replayed$: merge(internals.replayed$, abstention.condition$.pipe(filter(Boolean))),
     missingSlices: () => missingSlicesOf(internals),
@@ -90,7 +94,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
 }
 
 /** The options of the store itself, with the defaults in which `openStore` differs from `createStore`. */
-const storeOptionsIn = <O extends OpenStoreOptions & Omit<StoreOptions<never>, Own | 'slices'>>(given: O, { events }: Site) => {
+const storeOptionsIn = <O extends OpenStoreOptions & Omit<StoreOptions<never>, Own | 'slices'>>(given: O, { events }: ReplicaResources) => {
   const options = withDefaults({ onTrouble: events.notice, lingerMs: 2, drainMs: defaultDrainMs }, othersIn(given))
   return { oneWayCommits: true, onEvent: events.report.bind(events), heap: heapOf(oldSpaceHere()), ...options }
 }

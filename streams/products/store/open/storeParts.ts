@@ -4,39 +4,39 @@ import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '..
 import { textFile } from '../../../storage/disk/textFile.js'
 import { type Abstention, createAbstention } from '../versions/abstention.js'
 import { type Archiving, archiving, type Backlog } from '../archive/archiving.js'
-import { type ArchiveOptions, tunedArchive } from '../archive/options.js'
+import { type ArchiveOptions, resolvedArchive } from '../archive/options.js'
 import { createGossip } from '../../../replica/gossip.js'
 import { QuickRestarts, type QuickRestartsOptions } from '../restart/quickRestarts.js'
 import { restartFile } from '../restart/restartFile.js'
-import type { Site } from '../../../replica/site.js'
+import type { ReplicaResources } from '../../../replica/resources.js'
 
-/* The parts of `openStore`, each with its files and its share of the site. */
+/* The parts of `openStore`, each with its files and its share of the resources. */
 
 /** The store must run the returned protocol, by which the replicas tell each other what they have archived. */
 export const archiveAt = (
-  site: Site,
+  resources: ReplicaResources,
   data: string,
   options: ArchiveOptions,
   drainMs: number,
 ): Archiving & { readonly protocol: Protocol } => {
-  const { cluster } = site.options
-  const fileSystem = site.platform.disk?.fileSystem
-  const gossip = createGossip(() => site.wiring.state$.current)
+  const { cluster } = resources.options
+  const fileSystem = resources.platform.disk?.fileSystem
+  const gossip = createGossip(() => resources.wiring.state$.current)
   const archive = archiving({
-    ...tunedArchive(options),
+    ...resolvedArchive(options),
     cluster,
-    history: () => site.autopilot.history(),
+    history: () => resources.autopilot.history(),
     historyFile: textFile(historyFile(data), fileSystem),
     agesFile: textFile(agesFile(data), fileSystem),
     gossip,
     drainMs,
-    notice: site.events.notice,
+    notice: resources.events.notice,
   })
   return { ...archive, protocol: gossip }
 }
 
 export const restartsAt = (
-  { id, platform, storage, diskFull$, wiring: { state$, warn }, scheduler }: Site,
+  { id, platform, storage, diskFull$, wiring: { state$, warn }, scheduler }: ReplicaResources,
   data: string,
   { snapshots, drainMs }: Pick<QuickRestartsOptions, 'snapshots' | 'drainMs'>,
   backlog: Backlog | undefined,
@@ -49,7 +49,7 @@ export const restartsAt = (
 }
 
 /** It wraps the given state machine. */
-export const abstentionAt = (site: Site, createMachine: Abstention['createMachine']): Abstention => {
-  const { id, options, wiring, scheduler } = site
+export const abstentionAt = (resources: ReplicaResources, createMachine: Abstention['createMachine']): Abstention => {
+  const { id, options, wiring, scheduler } = resources
   return createAbstention({ id, mayVote: options.mayVote, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
 }

@@ -31,7 +31,7 @@ import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
 import { hasBatch, loadingState, type PageState } from './pageState.js'
 import { type Connection, ServerConnection } from './connection.js'
 import type { OfflineStorage, PageJournal, RestoredCommand } from './offline/types.js'
-import { type ConnectOptions, tunedConnect } from './options.js'
+import { type ConnectOptions, resolvedConnect } from './options.js'
 import type { Querying } from './queries/types.js'
 import type { Queries } from '../../../../src/products/store/query/query.js'
 import type { State } from '../../../../src/values/state.js'
@@ -103,9 +103,9 @@ export function connectStore<Slices extends Readonly<Record<string, AnySlice>>, 
   options: ConnectOptions<Slices, Q>,
 ): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> & QueryingIf<Q>
 export function connectStore(options: ConnectOptions<Readonly<Record<string, AnySlice>>>): ConnectedStore<State> {
-  const { slices, maxPending, offline, queries: remote, ...tuned } = tunedConnect(options)
+  const { slices, maxPending, offline, queries: remote, ...resolved } = resolvedConnect(options)
   record('slices', slices)
-  const { scheduler, builtFor } = tuned
+  const { scheduler, builtFor } = resolved
   const rootReducer = new RootReducer(slices)
   const page$ = new BehaviorSubject<PageState>(loadingState(rootReducer.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
@@ -127,7 +127,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   }
   const persistBatch = (batch: OutboxBatch<PendingCommand>): Observable<Response['result'] | null> => journal?.store(batch) ?? of(null)
   const countPending = (): number => outbox.size
-  const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
+  const connection = new ServerConnection({ ...resolved, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
   const { connection$, execute } = connection
   const journal: PageJournal | undefined = offline?.visit({ ...page, connection$, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
@@ -157,7 +157,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     ...linearizableReads({ readIndex, state: reader.getState, scheduler, maxReads }),
     ...(queries?.createApi(reader, outbox) ?? withoutQueries),
     connection$: untilStopped(connection$, stopped$),
-    connection: externalStore<Connection>(connection$, () => connection$.value, { _tag: 'Connecting', url: tuned.urls[0]! }),
+    connection: externalStore<Connection>(connection$, () => connection$.value, { _tag: 'Connecting', url: resolved.urls[0]! }),
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),

@@ -95,7 +95,7 @@ export interface ConnectTuning {
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(options: ConnectOptions<Slices>) => {
+export const resolvedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(options: ConnectOptions<Slices>) => {
   const defaults = {
     webSocket: (globalThis as { readonly WebSocket?: ConnectTuning['webSocket'] }).WebSocket,
     token: null,

@@ -7,7 +7,7 @@ import { type Cursor, CursorObservable, type Step } from '../../../base/rx/curso
 import { present } from '../../../base/rx/present.js'
 import { type Change, isReplay, type ReplayOptions } from '../../../server/changes/changes.js'
 import { ChangesError } from '../../../server/changes/changesError.js'
-import type { ServerStates } from '../../../server/life/milestones.js'
+import type { ServerStates } from '../../../server/life/majorChanges.js'
 import { isAfter, type Position, positionIn, positionText, statePosition } from '../../../server/changes/position.js'
 import { type ChangesOptions, cursorAt, startIn } from '../../../server/changes/start.js'
 import type { Raft } from '../../../server/contract/raftServer.js'

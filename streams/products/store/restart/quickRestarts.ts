@@ -18,7 +18,7 @@ import {
 import { present } from '../../../base/rx/present.js'
 import { runsOnFakeTimers } from '../../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../../base/time/standstill.js'
-import type { ServerStates } from '../../../server/life/milestones.js'
+import type { ServerStates } from '../../../server/life/majorChanges.js'
 import { hasBounds } from '../../../sinks/snapshotPolicy.js'
 import type { OpenStorage, SnapshotStorage, Storage } from '../../../storage/storage.js'
 import type { Store } from '../createStore.js'

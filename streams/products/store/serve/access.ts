@@ -19,7 +19,7 @@ import type { StoreCommand } from '../../../../src/products/store/format/command
 import { repeatAfter } from '../../../base/rx/repeating.js'
 import { checkUser } from '../../../../src/products/store/format/users.js'
 import { ignoreRejection } from '../../../../src/values/ignoreRejection.js'
-import type { TunedServeStore, User } from './options.js'
+import type { ResolvedServeStore, User } from './options.js'
 import { messageOf, unlessThrown } from '../../../../src/thrown.js'
 import { millisecondsOf } from '../../../../src/options/time.js'
 
@@ -64,7 +64,7 @@ const authenticateMs = 10_000
 /** Who may connect, for how long, and what they may dispatch. Whatever fails here refuses. */
 export class PageAccess {
   constructor(
-    private readonly options: TunedServeStore,
+    private readonly options: ResolvedServeStore,
     private readonly report: ReportError,
     private readonly now: () => number,
   ) {}

@@ -5,12 +5,12 @@ import type { StoreInternals } from '../internals.js'
 import type { PageAccess, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
 import type { Line } from './line.js'
-import type { TunedServeStore } from './options.js'
+import type { ResolvedServeStore } from './options.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {
   readonly store: StoreInternals
-  readonly options: TunedServeStore
+  readonly options: ResolvedServeStore
   readonly feeds: Feeds
   readonly line: Line
   readonly access: PageAccess

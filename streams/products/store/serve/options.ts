@@ -144,7 +144,7 @@ const defaults = {
 /** The options as the server uses them, whatever the types of the program are. */
 export type AnyServeStoreOptions = ServeStoreOptions<State, string, Authenticated>
 
-export type TunedServeStore = ReturnType<typeof tunedServeStore>
+export type ResolvedServeStore = ReturnType<typeof resolvedServeStore>
 
 const checkAuthenticate: Check = (name, value) => {
   if (value === undefined)
@@ -180,12 +180,12 @@ export const serveChecks = () => ({
 const advice = { defaultVersion: 'leave it out, and pass `version` to `connectStore` in each page' }
 
 /** The options with defaults. Throws `InvalidOption`. */
-export const tunedServeStore = (options: AnyServeStoreOptions) => {
-  const tuned = checked(options, { ...defaults, scheduler: defaultClock }, serveChecks(), { advice })
-  if ((tuned.port === undefined) === (tuned.server === undefined))
+export const resolvedServeStore = (options: AnyServeStoreOptions) => {
+  const resolved = checked(options, { ...defaults, scheduler: defaultClock }, serveChecks(), { advice })
+  if ((resolved.port === undefined) === (resolved.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
-  if (tuned.queries !== undefined && tuned.view === undefined)
+  if (resolved.queries !== undefined && resolved.view === undefined)
     throw new InvalidOption('view', 'must be given with `queries`, or else each page gets the whole state: `() => ({})` gives it nothing')
-  const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
-  return { ...tuned, onTrouble, checksAllAgain: options.reauthenticateMs !== undefined }
+  const onTrouble = neverThrowing('onTrouble', resolved.onTrouble)
+  return { ...resolved, onTrouble, checksAllAgain: options.reauthenticateMs !== undefined }
 }

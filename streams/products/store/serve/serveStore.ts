@@ -13,7 +13,13 @@ import { internalsOfStore, type StoreInternals } from '../internals.js'
 import type { ReplicaState } from '../../../../src/products/store/log/replica.js'
 import { awaitReadIndex } from '../../../server/calls/linearizableReads.js'
 import { PageAccess, errorReporter } from './access.js'
-import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
+import {
+  type AnyServeStoreOptions,
+  type Authenticated,
+  type ServeStoreOptions,
+  type ResolvedServeStore,
+  resolvedServeStore,
+} from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
 import type { Feeds } from './feed.js'
@@ -52,17 +58,17 @@ export const serveStore = <S, Type extends string = string, Result extends Authe
   store: Store<S, Type>,
   options: ServeStoreOptions<NoInfer<S>, NoInfer<Type>, Result>,
 ): Observable<StoreListening> => {
-  const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
+  const resolved = resolvedServeStore(options as unknown as AnyServeStoreOptions)
   const internals = internalsOfStore(store)
   const hasLeader$ = store.raft.leader$.pipe(map((leader) => leader !== null))
-  return new Observable((subscriber) => subscriber.add(listen(internals, pagesKey(internals), hasLeader$, tuned, subscriber)))
+  return new Observable((subscriber) => subscriber.add(listen(internals, pagesKey(internals), hasLeader$, resolved, subscriber)))
 }
 
 const listen = (
   store: StoreInternals,
   { key$, give$ }: PagesKey,
   hasLeader$: Observable<boolean>,
-  options: TunedServeStore,
+  options: ResolvedServeStore,
   subscriber: Subscriber<StoreListening>,
 ): Subscription => {
   const { host, port, path, maxConnections, maxMessageBytes } = options

@@ -11,7 +11,7 @@ import { applyPatches } from '../../../../src/values/applyPatches.js'
 import { stateToJson } from '../../../../src/values/json.js'
 import type { StoreInternals } from '../internals.js'
 import { type ChangeText, changeText, type Feed, type Feeds, type FeedText, messageOf, type PageConnection, sliceText } from './feed.js'
-import type { TunedServeStore } from './options.js'
+import type { ResolvedServeStore } from './options.js'
 import { Ring } from './ring.js'
 import { SnapshotCache, type SnapshotShare } from './snapshotCache.js'
 
@@ -34,7 +34,7 @@ export class WholeStateFeeds implements Feeds {
 
   constructor(
     private readonly store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version'>,
-    { maxRingBytes }: TunedServeStore,
+    { maxRingBytes }: ResolvedServeStore,
   ) {
     const { changes, state } = store.replica$.value
     const last = changes.at(-1)

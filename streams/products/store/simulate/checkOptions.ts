@@ -5,7 +5,7 @@ import { checkNames, namesIn, without } from '../../../../src/options/names.js'
 import { RootReducer } from '../../../../src/products/store/reduce/rootReducer.js'
 import type { AnyApp } from './application.js'
 import { faultNames, lackOf } from './faults/plan.js'
-import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'
+import { defaults, type SimulateStoreOptions, type ResolvedOptions } from './options.js'
 import { checkSnapshotLimits } from '../../../server/optionNames.js'
 import { storeAdvice, storeNames } from '../options.js'
 import { type AnyServeStoreOptions, serveChecks } from '../serve/options.js'
@@ -40,7 +40,7 @@ const checks: Readonly<Record<keyof SimulateStoreOptions, Check>> = {
 }
 
 /** Fills in the defaults. Throws `InvalidOption`. */
-export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => checked(options, defaults, checks)
+export const resolvedOptions = (options: SimulateStoreOptions): ResolvedOptions => checked(options, defaults, checks)
 
 const functions = ['replica', 'setup', 'page', 'always', 'pagesAlways', 'eventually'] as const
 

@@ -5,7 +5,7 @@ import type { State } from '../../../../src/values/state.js'
 import { warn } from '../../../base/warn.js'
 import type { AnyApp } from './application.js'
 import { differenceText } from './checks/difference.js'
-import { tunedOptions } from './checkOptions.js'
+import { resolvedOptions } from './checkOptions.js'
 import type { SimulateStoreOptions } from './options.js'
 import { type SimulatedStore, SimulationError, type StoreRule } from './result.js'
 import { type SimulationOutcome, runOnce } from './run.js'
@@ -23,7 +23,7 @@ export const judge = async (seed: number, app: () => AnyApp, asked: SimulateStor
   // A failure prints the options as JSON.
   const options = asked?.startsAt === undefined ? asked : { ...asked, startsAt: parseTime('startsAt', asked.startsAt) }
   const run = (given: SimulateStoreOptions, lineBudget?: number): Promise<SimulationOutcome> =>
-    runOnce(seed, app, tunedOptions(given), undefined, lineBudget)
+    runOnce(seed, app, resolvedOptions(given), undefined, lineBudget)
   const first = await run(options)
   const { failure } = first
   if (failure?.cause instanceof InvalidOption && failure.atMs === 0) throw failure.cause
@@ -33,7 +33,7 @@ export const judge = async (seed: number, app: () => AnyApp, asked: SimulateStor
   if (!isSame && !differsInIds(first, second)) throw errorOf(seed, options, [], difference(first, second))
   if (!isSame) warnOfIds()
   if (failure === null) return first.result
-  const shrunk = await shrink(run, { options, outcome: first }, tunedOptions(options))
+  const shrunk = await shrink(run, { options, outcome: first }, resolvedOptions(options))
   throw errorOf(seed, shrunk.options, shrunk.outcome.result.story, shrunk.outcome.failure!)
 }
 

@@ -60,4 +60,4 @@ export const defaults = {
   maxShrinkRuns: 60,
 }
 
-export type TunedOptions = SimulateStoreOptions & typeof defaults
+export type ResolvedOptions = SimulateStoreOptions & typeof defaults

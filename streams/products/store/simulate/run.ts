@@ -8,7 +8,7 @@ import { type Breach, breach } from './checks/rule.js'
 import { Cluster } from './cluster/cluster.js'
 import { Nemesis } from './faults/nemesis.js'
 import { planOf } from './faults/plan.js'
-import type { PlannedStoreFault, TunedOptions } from './options.js'
+import type { PlannedStoreFault, ResolvedOptions } from './options.js'
 import type { SimulatedStore } from './result.js'
 import { endOf } from '../../../testing/runtime/process.js'
 import { Time } from '../../../testing/runtime/time.js'
@@ -36,7 +36,7 @@ const pagesStayMs = 30_000
 export const runOnce = async (
   seed: number,
   makeApp: () => AnyApp,
-  options: TunedOptions,
+  options: ResolvedOptions,
   inspect?: StoreRun['inspect'],
   lineBudget?: number,
 ): Promise<SimulationOutcome> => {

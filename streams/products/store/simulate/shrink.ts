@@ -1,5 +1,5 @@
 import { smallerLists } from '../../../testing/simulate/shrink.js'
-import type { PlannedStoreFault, SimulateStoreOptions, TunedOptions } from './options.js'
+import type { PlannedStoreFault, SimulateStoreOptions, ResolvedOptions } from './options.js'
 import type { SimulationOutcome } from './run.js'
 
 interface Failing {
@@ -11,7 +11,7 @@ interface Failing {
 export const shrink = async (
   run: (options: SimulateStoreOptions, lineBudget: number) => Promise<SimulationOutcome>,
   failing: Failing,
-  { maxShrinkRuns }: TunedOptions,
+  { maxShrinkRuns }: ResolvedOptions,
 ): Promise<Failing> => {
   let best = failing
   let runs = 0

@@ -6,7 +6,7 @@ import { namesIn } from '../../../../src/options/names.js'
 import { checkUser } from '../../../../src/products/store/format/users.js'
 import { buildOwnIndexes, makeVersionSpec } from '../../../../src/products/store/versions/migration.js'
 import { runFirstTrial, runSecondTrial } from '../../../../src/products/store/versions/trial.js'
-import { type StoreOptions, tunedStore } from '../options.js'
+import { type StoreOptions, resolvedStore } from '../options.js'
 import type { ReducerContext } from '../../../../src/products/store/reduce/reducer.js'
 import { InvalidCommand, newestRules, RootReducer, sliceOf } from '../../../../src/products/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/values/state.js'
@@ -47,7 +47,7 @@ export interface PureStore<S, Type extends string = string> {
 export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
 ): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
-  const { slices, version: newest, migrations } = tunedStore(known(app as App<Slices>, appNames) as StoreOptions<Slices>)
+  const { slices, version: newest, migrations } = resolvedStore(known(app as App<Slices>, appNames) as StoreOptions<Slices>)
   loadPatches() // Programs give the patches of a store to immer's `applyPatches`.
   const rootReducer = new RootReducer(slices)
   const { initial } = rootReducer

@@ -1,5 +1,5 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import type { ServerStates } from '../../../server/life/milestones.js'
+import type { ServerStates } from '../../../server/life/majorChanges.js'
 import type { Raft } from '../../../server/contract/raftServer.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { AppCode } from '../../../../src/products/store/versions/migration.js'

@@ -15,10 +15,10 @@ import { supports } from '../../../../src/values/formats.js'
 import { isUnverified, nameOf, ofFormerFormat, reportOf } from '../../../../src/products/store/versions/formerCode.js'
 import { changesOf } from '../../../base/rx/hotInternals.js'
 import { present } from '../../../base/rx/present.js'
-import { milestonesOf } from '../../../server/life/milestones.js'
+import { majorChangesOf } from '../../../server/life/majorChanges.js'
 import { afterReplay } from '../log/warnings.js'
 import type { VersionContext } from './context.js'
-import { storeMilestones } from '../log/milestones.js'
+import { majorStoreChanges } from '../log/majorChanges.js'
 
 /** Code of the application that has written entries of the log, and who still needs it to start. */
 export interface FormerCode {
@@ -60,11 +60,11 @@ const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: bool
 
 /** Tells the log when this server's snapshot has replaced the entries that need code. Emits nothing. */
 export const reportSnapshots = ({ raft, state$, store$, caughtUp$, execute }: VersionContext): Observable<never> => {
-  const log$ = milestonesOf(state$).pipe(
+  const log$ = majorChangesOf(state$).pipe(
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )
-  const code$ = storeMilestones(store$).pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs && a.hashCheck === b.hashCheck))
+  const code$ = majorStoreChanges(store$).pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs && a.hashCheck === b.hashCheck))
   return combineLatest([log$, code$]).pipe(
     map(([{ base, configuration }, replica]) => {
       const members = membersOf(configuration)

@@ -20,7 +20,7 @@ import { noLongerNeeded } from './formerCode.js'
 import type { VersionContext } from './context.js'
 import { supports } from '../../../../src/values/formats.js'
 import { hasPath, newPathsOf, parsePath } from '../../../../src/values/initialPaths.js'
-import { storeMilestones } from '../log/milestones.js'
+import { majorStoreChanges } from '../log/majorChanges.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
 const warnAfterMs = 5_000
@@ -38,7 +38,7 @@ const levels: Readonly<Record<Stage['_tag'], ReplicaEvent['level']>> = {
 export const reportActivation = (context: VersionContext): Observable<ReplicaEvent> => {
   const { raft, store$, caughtUp$, scheduler } = context
   const event = (level: ReplicaEvent['level'], message: string): ReplicaEvent => ({ _tag: 'Notice', level, message })
-  const stage$ = storeMilestones(store$).pipe(
+  const stage$ = majorStoreChanges(store$).pipe(
     distinctUntilChanged(
       (a, b) => a === b,
       ({ rollout }) => rollout.since,

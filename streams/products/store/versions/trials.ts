@@ -30,7 +30,7 @@ import { inTimeSlices } from '../../../stateMachine/inTimeSlices.js'
 import { byTime } from '../../../stateMachine/timeSlices.js'
 import type { TrialCache } from './trialCache.js'
 import type { VersionContext } from './context.js'
-import { storeMilestones } from '../log/milestones.js'
+import { majorStoreChanges } from '../log/majorChanges.js'
 
 /**
  * Each member's part in an activation: it tries the migration, and tells the log how that ended. The leader's trial
@@ -61,7 +61,7 @@ export const runTrials = (context: VersionContext, trialCache: TrialCache): Obse
       map((command): RolloutCommand => (context.abstains?.() === true ? { _tag: 'Passed', since, member } : command)),
     )
   }
-  return storeMilestones(store$).pipe(
+  return majorStoreChanges(store$).pipe(
     distinctUntilChanged((a, b) => a.rollout.since === b.rollout.since && (isTurnOf(member, a) || !isTurnOf(member, b))),
     switchMap((replica) => {
       trialCache.forget()

@@ -25,7 +25,7 @@ interface Options extends Omit<VersionContext, 'caughtUp$' | 'heartbeatMs'> {
 export interface StoreVersions {
   readonly api: ActivationApi
   /** Emits once, when jobs and first reads need not wait for an activation any more; replays. */
-  readonly settled$: Observable<unknown>
+  readonly waitEnded$: Observable<unknown>
   /** A read that waits for that. */
   readonly readIndex: ReadIndex
   readonly run$: Observable<never>
@@ -37,24 +37,24 @@ export const manageVersions = (options: Options): StoreVersions => {
   const onEvent: Options['onEvent'] = options.onEvent ?? (({ level, message }) => (level === 'info' ? undefined : onTrouble(message)))
   const context = { ...options, heartbeatMs, caughtUp$: awaitReadIndex(options) }
   const mayWait = holdsVersion && version > 1
-  const settled = new AsyncSubject<unknown>()
-  const settled$ = mayWait ? merge(settled, options.raft.stopped$).pipe(take(1)) : of(null)
-  // `tap(settled)` would call its `unsubscribe`, after which a subject throws at each new reader.
-  const settle = (): void => {
-    settled.next(null)
-    settled.complete()
+  const waitEnded = new AsyncSubject<unknown>()
+  const waitEnded$ = mayWait ? merge(waitEnded, options.raft.stopped$).pipe(take(1)) : of(null)
+  // `tap(waitEnded)` would call its `unsubscribe`, after which a subject throws at each new reader.
+  const endWait = (): void => {
+    waitEnded.next(null)
+    waitEnded.complete()
   }
   const work$ = merge(
     coordinateRollout(context),
     runTrials(context, trialCache),
     reportSnapshots(context),
     reportActivation(context).pipe(tap(onEvent)),
-    mayWait ? awaitActivation(context).pipe(tap(settle)) : EMPTY,
+    mayWait ? awaitActivation(context).pipe(tap(endWait)) : EMPTY,
   )
   return {
     api: createActivationApi(context),
-    settled$,
-    readIndex: () => (mayWait ? settled$.pipe(switchMap(readIndex)) : readIndex()),
+    waitEnded$,
+    readIndex: () => (mayWait ? waitEnded$.pipe(switchMap(readIndex)) : readIndex()),
     run$: holdsVersion ? work$.pipe(ignoreElements()) : EMPTY,
   }
 }

@@ -1,4 +1,4 @@
-import { tunedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
+import { resolvedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
 import { handOvers } from '../../../../streams/products/store/simulate/faults/handOvers.js'
 import { leaderFaults } from '../../../../streams/products/store/simulate/faults/leaders.js'
 import { operatorActs } from '../../../../streams/products/store/simulate/faults/operator.js'
@@ -29,7 +29,7 @@ const applicationUnder = (
   run: async (seed) => {
     const app = appOf(seed) as () => never
     const faults = isChosen && faultNames.filter((fault) => isChosen(fault) && lackOf(fault, app()) === null)
-    const { failure } = await runOnce(seed, app, tunedOptions({ ...options, ...(faults && { faults, durationMs: 10_000 }) }))
+    const { failure } = await runOnce(seed, app, resolvedOptions({ ...options, ...(faults && { faults, durationMs: 10_000 }) }))
     return failure === null ? [] : [{ check: `rule of an ${name}`, why: `${failure.rule}: ${failure.message}` }]
   },
 })
@@ -78,7 +78,11 @@ export const replicatedStore: Scenario = {
   name: 'replicated store',
   checks: ['replicated store'],
   run: async (seed) => {
-    const { failure } = await runOnce(seed, journalOf(seed, 5, seed % 4 === 3) as never, tunedOptions({ durationMs: 10_000, pauseMs: 400 }))
+    const { failure } = await runOnce(
+      seed,
+      journalOf(seed, 5, seed % 4 === 3) as never,
+      resolvedOptions({ durationMs: 10_000, pauseMs: 400 }),
+    )
     return failure === null ? [] : [{ check: 'replicated store', why: `${failure.rule}: ${failure.message}` }]
   },
 }

@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import { asyncScheduler, firstValueFrom, from, NEVER } from 'rxjs'
 import { done as printed } from '../../../../cli/outcome.js'
 import { ask } from '../../../../cli/replicas/ask.js'
-import { Patience } from '../../../../cli/replicas/patience.js'
+import { Timeouts } from '../../../../cli/replicas/timeouts.js'
 import { nodeId } from '../../../../src/raft/ids.js'
 import { secretsIn } from '../../../../streams/base/tls/secret.js'
 import { accessOf, denialOf } from '../../../../streams/replica/admin/access.js'
@@ -41,7 +41,7 @@ const timesTaken = async (sockets: Sockets): Promise<number> => {
   const listening = from(network(NEVER)).subscribe()
   const replica = { id, address: await firstValueFrom(network.listening$) }
   const request = { _tag: 'Dispatch', type: 'till/paid', payload: null, user: null } as const
-  const cluster = { replicas: [replica, replica], sockets, name: undefined, patience: new Patience(undefined, 1) }
+  const cluster = { replicas: [replica, replica], sockets, name: undefined, timeouts: new Timeouts(undefined, 1) }
   await ask(cluster, { request, timeoutMs: null, result: t.unknown, onResult: () => printed({}) })
   listening.unsubscribe()
   return times

@@ -45,7 +45,7 @@ import { removals } from './removals.js'
 import { overlappingWork } from './overlappingWork.js'
 import { ownSinks } from './ownSinks.js'
 import { plannedChanges } from './plannedChanges.js'
-import { deployedScan, replicatedScan, scanCodecs, scanExcerpts, scanKeys, scanReducers, scanSchemas } from './replicatedScan.js'
+import { deployedScan, replicatedScan, scanCodecs, scanPartialStates, scanKeys, scanReducers, scanSchemas } from './replicatedScan.js'
 import { tieBreaker } from './tieBreaker.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
@@ -122,7 +122,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   deployedScan,
   tieBreaker,
   scanCodecs,
-  scanExcerpts,
+  scanPartialStates,
   scanKeys,
   scanSchemas,
   scanReducers,

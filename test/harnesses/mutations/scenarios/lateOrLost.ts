@@ -33,7 +33,7 @@ export const lateBytes: Scenario = {
     run(4_000)
     leading(others).propose('newer')
     run(100)
-    if (now(deposed.role$) !== 'Leader') throw new Error('The bytes have not kept the leader in office.')
+    if (now(deposed.role$) !== 'Leader') throw new Error('The bytes have not let the leader keep the lead.')
     const answers = seen(deposed.readIndex({ consistency: leases === null ? 'linearizable' : 'lease' }), ({ _tag }) => _tag)
     run(200)
     deposed.propose('flushes the reads')

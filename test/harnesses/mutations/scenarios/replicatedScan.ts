@@ -11,7 +11,7 @@ import {
 import { createWiredRaft } from '../../../../streams/server/createRaft.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { codecChecks, runCodecOracle } from '../../../scan/codecOracle.js'
-import { excerptChecks, runExcerptOracle } from '../../../scan/excerptOracle.js'
+import { partialStateChecks, runPartialStateOracle } from '../../../scan/partialStateOracle.js'
 import { keyOutageChecks, runKeyOutage } from '../../../scan/keyOutage.js'
 import { runSchemaDeployments, schemaDeploymentChecks } from '../../../scan/schemaDeployments.js'
 import { checks, runModel } from '../../../scan/model.js'
@@ -20,7 +20,7 @@ import { findings, type Scenario, spread } from './scenario.js'
 
 export const deployedScan: Scenario = { name: 'deployed scan', checks, run: (seed) => runModel(seed) }
 export const scanCodecs: Scenario = { name: 'scan codecs', checks: codecChecks, run: (seed) => runCodecOracle(seed) }
-export const scanExcerpts: Scenario = { name: 'scan excerpts', checks: excerptChecks, run: runExcerptOracle }
+export const scanPartialStates: Scenario = { name: 'scan partial states', checks: partialStateChecks, run: runPartialStateOracle }
 export const scanSchemas: Scenario = { name: 'scan schemas', checks: schemaDeploymentChecks, run: runSchemaDeployments }
 
 export const scanKeys: Scenario = { name: 'scan keys', checks: keyOutageChecks, run: (seed) => runKeyOutage(seed) }

@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { merge, mergeMap, timer } from 'rxjs'
 import { slice, table } from '../../../../streams/store.js'
 import type { SimulatedApp } from '../../../../streams/products/store/simulate/application.js'
-import { tunedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
+import { resolvedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
 import { runOnce } from '../../../../streams/products/store/simulate/run.js'
 import type { Scenario } from './scenario.js'
 
@@ -48,7 +48,7 @@ export const staleJobs: Scenario = {
     const { failure } = await runOnce(
       seed,
       app as never,
-      tunedOptions({ durationMs: 15_000, pauseMs: 150, faults: ['isolate', 'leaderInMinority', 'transfer'] }),
+      resolvedOptions({ durationMs: 15_000, pauseMs: 150, faults: ['isolate', 'leaderInMinority', 'transfer'] }),
     )
     return failure === null ? [] : [{ check: 'rule of an application', why: `${failure.rule}: ${failure.message}` }]
   },

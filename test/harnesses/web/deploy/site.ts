@@ -11,10 +11,10 @@ import type { ReplicaHealth } from '../../../../streams/replica/health.js'
 import { type Built, built, type Release } from './releases.js'
 
 /** A limit that only ends a hang. */
-export const patienceMs = 600_000
+export const timeoutMs = 600_000
 
 export const until = async (what: string, isSo: () => boolean | Promise<boolean>): Promise<void> => {
-  const end = Date.now() + patienceMs
+  const end = Date.now() + timeoutMs
   while (!(await isSo())) {
     assert.ok(Date.now() < end, `It takes too long until ${what}.`)
     await pause(200)

@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core'
-import { patienceMs } from './site.js'
+import { timeoutMs } from './site.js'
 
 /** It throws in the page as soon as that has lost its heading. */
 const watchForBlank = `new MutationObserver(() => {
@@ -10,7 +10,7 @@ const watchForBlank = `new MutationObserver(() => {
 /** The page of a user. `script` takes the place of the one for the active version. `errors` gets all that it throws. */
 export const openTab = async (browser: Browser, origin: string, user: string, errors: string[], script?: string) => {
   const page = await browser.newPage({ serviceWorkers: 'block' })
-  page.setDefaultTimeout(patienceMs)
+  page.setDefaultTimeout(timeoutMs)
   page.on('pageerror', ({ message }) => errors.push(`${user}: ${message}`))
   await page.addInitScript(`localStorage.setItem('token', '${user}'); ${watchForBlank}`)
   if (script !== undefined) await page.route('**/main.js', (route) => route.continue({ url: origin + script }))

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
 import { NEVER } from 'rxjs'
-import { tunedClient } from '../../../../streams/products/kv/client/options.js'
-import { tunedHttp } from '../../../../streams/products/kv/rest/options.js'
+import { resolvedClient } from '../../../../streams/products/kv/client/options.js'
+import { resolvedHttp } from '../../../../streams/products/kv/rest/options.js'
 import { createKvServer } from '../../../../streams/products/kv/server/kvServer.js'
 import { kvServerDefaults } from '../../../../streams/products/kv/server/options.js'
 import { memoryNetwork } from '../../../../streams/network/memory/memoryNetwork.js'
@@ -32,14 +32,14 @@ it('and it does what its comments say', () => {
 })
 
 it('the page on the client names every bound with its default', () => {
-  const { backoffMs, ...tuning } = tunedClient({ transport: { send: () => NEVER, watch: () => NEVER }, endpoints: ['n1'] })
+  const { backoffMs, ...tuning } = resolvedClient({ transport: { send: () => NEVER, watch: () => NEVER }, endpoints: ['n1'] })
   expect(defaultsIn(clientPage)).toEqual({ ...numbersIn(tuning), session: tuning.session })
   expect(clientPage).toContain(`| \`backoffMs\` | ${backoffMs.min} to ${backoffMs.max.toLocaleString('en')} |`)
 })
 
 it('the page on HTTP names every bound with its default', () => {
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
-  const { port: _, ...tuning } = tunedHttp({ server, port: 0 })
+  const { port: _, ...tuning } = resolvedHttp({ server, port: 0 })
   expect(defaultsIn(httpPage)).toEqual(numbersIn(tuning))
 })
 

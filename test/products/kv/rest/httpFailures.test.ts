@@ -6,7 +6,7 @@ import { key } from '../../../../src/products/service/key.js'
 import { encodeRequest } from '../../../../src/products/kv/requestCodec.js'
 import { encodeRequests } from '../../../../streams/products/kv/batchCodec.js'
 import { kvHttp } from '../../../../streams/products/kv/rest/http.js'
-import { tunedHttp } from '../../../../streams/products/kv/rest/options.js'
+import { resolvedHttp } from '../../../../streams/products/kv/rest/options.js'
 import { createKvServer } from '../../../../streams/products/kv/server/kvServer.js'
 import { memoryNetwork } from '../../../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'
@@ -370,8 +370,8 @@ describe('listening', () => {
 
   it('an option that is undefined counts as left out', () => {
     const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
-    const given = { server, port: 0, maxAnswerBytes: undefined, hostNames: undefined } as unknown as Parameters<typeof tunedHttp>[0]
-    expect(tunedHttp(given)).toMatchObject({ maxAnswerBytes: 128 << 20, hostNames: [] })
+    const given = { server, port: 0, maxAnswerBytes: undefined, hostNames: undefined } as unknown as Parameters<typeof resolvedHttp>[0]
+    expect(resolvedHttp(given)).toMatchObject({ maxAnswerBytes: 128 << 20, hostNames: [] })
   })
 })
 

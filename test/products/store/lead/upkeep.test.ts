@@ -56,7 +56,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     onTrouble: (text: string) => said.push(text),
   }
   const raft = { role$, propose, state$ } as never
-  const states = { milestone$: state$ as never }
+  const states = { major$: state$ as never }
   performDuties({ raft, state$: states, store$, isCurrent$, rootReducer, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
     raft,

@@ -7,7 +7,7 @@ import { DependencyIndex } from '../../../../src/products/store/query/dependency
 import { runView } from '../../../../src/products/store/query/view.js'
 import { TrackedRun } from '../../../../src/products/store/query/tracking.js'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
-import { tunedServeStore } from '../../../../streams/products/store/serve/options.js'
+import { resolvedServeStore } from '../../../../streams/products/store/serve/options.js'
 import { ViewFeeds } from '../../../../streams/products/store/serve/views/viewFeeds.js'
 import { emptyReplica } from '../../../../src/products/store/log/replica.js'
 import { where } from '../../../../streams/ws.js'
@@ -115,7 +115,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
   const costOf = (view: (state: State, id: string) => object, change: (draft: State) => unknown, count = 1_000) => {
     const cost = { views: 0, woken: [] as string[], bytes: 0, warnings: [] as string[] }
     const replica = emptyReplica({ initial: initial as never })
-    const options = tunedServeStore({
+    const options = resolvedServeStore({
       authenticate: () => true,
       port: 0,
       scheduler: new VirtualScheduler(),

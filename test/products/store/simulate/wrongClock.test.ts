@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { tunedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
+import { resolvedOptions } from '../../../../streams/products/store/simulate/checkOptions.js'
 import { runOnce } from '../../../../streams/products/store/simulate/run.js'
 import { running } from '../../../../streams/testing/runtime/process.js'
 import type { SimulatedApp } from '../../../../streams/products/store/simulate/application.js'
@@ -17,7 +17,7 @@ const app = (): SimulatedApp<{ counter: typeof counter }> => ({
 
 it('a leader that lacks slices does not hand the lead back to a wrong clock', async () => {
   const picksN1 = Array.from({ length: 50 }, (_, seed) => seeded(seed)()).findIndex((first) => first < 1 / 3)
-  const options = tunedOptions({ durationMs: 4_000, plan: [['wrongLeaderClock', 3_000, 3_000, picksN1]] })
+  const options = resolvedOptions({ durationMs: 4_000, plan: [['wrongLeaderClock', 3_000, 3_000, picksN1]] })
   const { failure, result } = await runOnce(1, app as never, options)
   const [, duringFault = ''] = result.story.join('\n').split(/the clock of n1 is/)
   expect([failure, duringFault.match(/ leads$/gm)?.length]).toEqual([null, 1])

@@ -7,7 +7,7 @@ import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.
 import { configurationOf } from '../../../../streams/storage/configurationOf.js'
 import type { Storage } from '../../../../streams/storage/storage.js'
 import { storeOf, type Store } from '../../../../streams/products/store/createStore.js'
-import { ServerStates } from '../../../../streams/server/life/milestones.js'
+import { ServerStates } from '../../../../streams/server/life/majorChanges.js'
 import { createAbstention } from '../../../../streams/products/store/versions/abstention.js'
 import { last } from '../../kv/server/cluster.js'
 import { seededRandom } from '../../../virtualTime.js'

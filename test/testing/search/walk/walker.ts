@@ -17,8 +17,8 @@ import { restart, type Server } from '../../../../src/raft/state/server.js'
 import { emptyDisk } from '../../../../streams/testing/disk.js'
 import { changeOf } from '../../../../streams/testing/transcriptCommands.js'
 import { noHistory, observed } from '../../../../streams/testing/search/history.js'
-import type { Site } from '../../../../streams/testing/search/site.js'
-import { type SiteEvent, takeTurn } from '../../../../streams/testing/search/siteStep.js'
+import type { Host } from '../../../../streams/testing/search/host.js'
+import { type HostEvent, takeTurn } from '../../../../streams/testing/search/hostStep.js'
 import { commandOf } from '../../../../streams/testing/search/tables.js'
 
 /** The part of a cluster that moves in an exchange of messages. */
@@ -33,7 +33,7 @@ export interface Exchange {
 const maxMessagesPerExchange = 100_000
 
 /**
- * One way through the model of the search, with a clock. Sites are values, so a copy of the cluster costs little. Each
+ * One way through the model of the search, with a clock. Hosts are values, so a copy of the cluster costs little. Each
  * move is named like its command in a transcript, and `tell` gets that command. A server waits with an election as it
  * does in the loop.
  */
@@ -41,7 +41,7 @@ export class Walker {
   now = 0
   /** The number of timeouts and pre-votes that have passed because a server waited. */
   waited = 0
-  private sites = new Map<NodeId, Site>()
+  private hosts = new Map<NodeId, Host>()
   private waits = new Map<NodeId, ElectionWait>()
   private inFlight: Message[] = []
   private history = noHistory
@@ -53,11 +53,11 @@ export class Walker {
   ) {}
 
   get ids(): ReadonlyArray<NodeId> {
-    return [...this.sites.keys()]
+    return [...this.hosts.keys()]
   }
 
   server(id: NodeId): Server {
-    return this.sites.get(id)!.server
+    return this.hosts.get(id)!.server
   }
 
   leads(id: NodeId): boolean {
@@ -75,10 +75,10 @@ export class Walker {
 
   /** A copy that goes its own way, and reports no commands. */
   fork(): Walker {
-    const { now, sites, waits, inFlight, history, requests } = this
+    const { now, hosts, waits, inFlight, history, requests } = this
     return Object.assign(new Walker(this.step), {
       now,
-      sites: new Map(sites),
+      hosts: new Map(hosts),
       waits: new Map(waits),
       inFlight: [...inFlight],
       history,
@@ -88,12 +88,12 @@ export class Walker {
 
   /** Throws an `InvariantViolation` if a property of Figure 3 does not hold. */
   checkSafety(): void {
-    this.history = observed(this.history, [...this.sites.values()])
+    this.history = observed(this.history, [...this.hosts.values()])
   }
 
   start(id: NodeId, settings: Settings, configuration: Configuration): void {
     const disk = emptyDisk(configuration, null)
-    this.sites.set(id, { server: restart(id, settings, disk), disk, unsynced: [], waiting: [], flushDue: false })
+    this.hosts.set(id, { server: restart(id, settings, disk), disk, unsynced: [], waiting: [], flushDue: false })
     this.happens(id, { _tag: 'Started' })
   }
 
@@ -146,9 +146,9 @@ export class Walker {
 
   /** A crash after which the disk has no commit hint. A torn write may leave the hint behind its entries. */
   loseHint(id: NodeId): void {
-    const site = this.sites.get(id)!
+    const host = this.hosts.get(id)!
     this.tell?.(`crash ${id}\nrestart ${id} commit 0`)
-    this.sites.set(id, { ...site, disk: { ...site.disk, commitIndex: logIndex(0) } })
+    this.hosts.set(id, { ...host, disk: { ...host.disk, commitIndex: logIndex(0) } })
     this.turn(id, { _tag: 'Crashes', survive: 0 })
   }
 
@@ -197,14 +197,14 @@ export class Walker {
     this.turn(id, { _tag: 'Happens', event })
   }
 
-  private turn(id: NodeId, event: SiteEvent): void {
-    const before = this.sites.get(id)!
+  private turn(id: NodeId, event: HostEvent): void {
+    const before = this.hosts.get(id)!
     if (event._tag === 'Crashes') this.waits.delete(id)
-    const { site, sent } = takeTurn(before, event, { step: this.watchedStep, longTurns: true }, this.now)
-    this.sites.set(id, site)
+    const { host, sent } = takeTurn(before, event, { step: this.watchedStep, longTurns: true }, this.now)
+    this.hosts.set(id, host)
     this.inFlight.push(...sent)
-    if (event._tag === 'Crashes' || site.server.lastApplied > before.server.lastApplied) this.tell?.(`apply ${id}`)
-    if (!site.flushDue) return
+    if (event._tag === 'Crashes' || host.server.lastApplied > before.server.lastApplied) this.tell?.(`apply ${id}`)
+    if (!host.flushDue) return
     this.tell?.(`flush ${id}`)
     this.happens(id, { _tag: 'Flush' })
   }

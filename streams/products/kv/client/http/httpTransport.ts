@@ -75,14 +75,14 @@ const defaults = { tls: {}, token: null, maxFreeSockets: 8, keepAliveMs: 30_000,
  * createClient({ transport: httpTransport(), endpoints: ['http://127.0.0.1:7401', 'http://127.0.0.1:7402', 'http://127.0.0.1:7403'] })
  */
 export const httpTransport = (options: HttpTransportOptions = {}): HttpTransport => {
-  const tuned = checked(options, defaults, {
+  const resolved = checked(options, defaults, {
     tls: (name, value) => checkCredentials(name, value, []),
     token: orNull(text),
     maxFreeSockets: whole(),
     keepAliveMs: whole(),
     maxAnswerBytes: whole(),
   })
-  const { tls, token, maxFreeSockets, keepAliveMs, maxAnswerBytes } = tuned
+  const { tls, token, maxFreeSockets, keepAliveMs, maxAnswerBytes } = resolved
   const connector = new Connector({ keepAlive: true, maxFreeSockets, timeout: keepAliveMs }, tls, token)
   return {
     send: sender(connector, maxAnswerBytes),

@@ -85,13 +85,13 @@ type Verdict<A> = either.Either<ClientFailure, A> | null
  * createClient({ transport: httpTransport({ token }), endpoints })
  */
 export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
-  const tuned = checked(options, defaults, {
+  const resolved = checked(options, defaults, {
     endpoints: list(text),
     tls: (name, value) => checkCredentials(name, value, []),
     token: orNull(text),
     timeoutMs: whole(),
   })
-  const { endpoints, tls, token, timeoutMs } = tuned
+  const { endpoints, tls, token, timeoutMs } = resolved
   const connector = new Connector({}, tls, token)
 
   const ask = async <A>({ path, body, isChange = false, answer }: Question<A>, how?: WaitOptions): Promise<A> => {

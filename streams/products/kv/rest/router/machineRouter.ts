@@ -4,7 +4,7 @@ import type { Caller } from '../../../../../src/products/service/caller.js'
 import { key } from '../../../../../src/products/service/key.js'
 import { rootGroup } from '../../../../../src/products/kv/part.js'
 import type { KvResult } from '../../../../../src/products/kv/result.js'
-import { tunedClient } from '../../client/options.js'
+import { resolvedClient } from '../../client/options.js'
 import { resuming } from '../../client/watch.js'
 import { readOfNothing } from '../../gateway/request.js'
 import { type Groups, KnownParts, Refused } from '../../router/groups.js'
@@ -69,8 +69,8 @@ export const machineRouter = (places: Places): Router => {
       watch: (group, prefix, first) => {
         const watch = watchIn(places, group, watcher)
         const transport = { send: () => [], watch: (_: string, ...rest: Parameters<typeof watch>) => watch(...rest) }
-        const tuned = tunedClient({ transport, endpoints: [`group ${group}`], scheduler, watchIdleMs: 3 * watchHeartbeatMs })
-        return resuming({ ...tuned, cutOffMs: leaderWaitMs }, prefix, first)
+        const resolved = resolvedClient({ transport, endpoints: [`group ${group}`], scheduler, watchIdleMs: 3 * watchHeartbeatMs })
+        return resuming({ ...resolved, cutOffMs: leaderWaitMs }, prefix, first)
       },
     }),
   }

@@ -34,7 +34,7 @@ import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder } from '../singleton.js'
 import { attempt, type AttemptContext, type AttemptFailure } from './attempt.js'
-import type { DueEvent, DueTime, TunedDue } from './options.js'
+import type { DueEvent, DueTime, ResolvedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 import { isInSeconds, objectIn, oddNumberIn } from './oddTimes.js'
 import { removedBy } from './remade.js'
@@ -70,7 +70,7 @@ interface Retry {
  *   starts   --a-b---a-----     the first run of a fails
  *   ends     -----f-d---d--     f: Failed, d: Done
  */
-export const dueRuns = (name: string, options: TunedDue, context: DueContext): Observable<DueEvent> => {
+export const dueRuns = (name: string, options: ResolvedDue, context: DueContext): Observable<DueEvent> => {
   const { concurrency } = options
   const { store$, leaderWork, clock, scheduler } = context
   const queue = new DueQueue<Retry>()
@@ -120,7 +120,7 @@ interface RunContext extends DueContext {
 const turnMs = 50
 
 /** One run of an entry that the queue has given, or its pause. Emits its end. */
-const run = (entry: string, time: DueTime, options: TunedDue, context: RunContext): Observable<DueEvent> => {
+const run = (entry: string, time: DueTime, options: ResolvedDue, context: RunContext): Observable<DueEvent> => {
   const { retryMs, timeoutMs, path } = options
   const { store$, queue, suspects, holder, runs, scheduler, asyncContext, onCutOff, end } = context
   const lostRuns = suspects.lostRuns(entry)
@@ -168,7 +168,7 @@ const inSeconds = (field: string, at: number): RangeError =>
   new RangeError(`${field} is ${at}, which is before 1973. Is it in seconds? Write milliseconds since 1970, or 0 for now.`)
 
 /** Makes the function that gives the queue the present state. It returns a value that changes with the queue's work. */
-const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler, onOddTime }: DueContext): (() => unknown) => {
+const createQueueSync = (queue: DueQueue<Retry>, options: ResolvedDue, { store$, scheduler, onOddTime }: DueContext): (() => unknown) => {
   const definition = { name: options.at, fields: [options.field] }
   let last: Contents | undefined
   let turn: object = {}
@@ -196,7 +196,7 @@ const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, sc
 }
 
 /** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */
-const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: DueContext): AttemptContext['dispatch'] => {
+const dispatchFor = ({ id, at }: DueTime, { path, field }: ResolvedDue, context: DueContext): AttemptContext['dispatch'] => {
   const { dispatch, runs, term, scheduler } = context
   const holds = (state: State): boolean => {
     const table = partAt(state, path)
@@ -213,7 +213,7 @@ const dispatchFor = ({ id, at }: DueTime, { path, field }: TunedDue, context: Du
 }
 
 /** The entries of a job's index. The state of an older version may lack the table. */
-export const indexIn = (state: State, { path, at }: Pick<TunedDue, 'path' | 'at'>): Lines => {
+export const indexIn = (state: State, { path, at }: Pick<ResolvedDue, 'path' | 'at'>): Lines => {
   const table = partAt(state, path)
   return (isTable(table) ? table[internals].indexed(at).indexes.find(({ name }) => name === at)?.entries : null) ?? noLines
 }

@@ -72,9 +72,9 @@ export type DueEvent = DueTime &
 export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 
 /** The options with their defaults, the `path` of the table, and the `field` of its time. Throws `InvalidOption`. */
-export const tunedDue = (options: AnyDueOptions, { initial, tables }: RootReducer, maxPending: number) => {
+export const resolvedDue = (options: AnyDueOptions, { initial, tables }: RootReducer, maxPending: number) => {
   const most = Math.ceil(maxPending / 2)
-  const tuned: Required<Omit<AnyDueOptions, 'since'>> = checked(
+  const resolved: Required<Omit<AnyDueOptions, 'since'>> = checked(
     options,
     { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, pauseMs: { min: 60_000, max: 86_400_000 }, timeoutMs: 60_000 },
     {
@@ -88,14 +88,14 @@ export const tunedDue = (options: AnyDueOptions, { initial, tables }: RootReduce
       since: optional(whole()),
     },
   )
-  const rows: unknown = tuned.rows(initial)
+  const rows: unknown = resolved.rows(initial)
   const [placed, twin] = tables.filter(({ table }) => table === rows)
   if (placed === undefined || twin !== undefined)
     throw new InvalidOption('rows', 'must return a whole table of the state, which has its own call of `table()`')
-  const [field, second] = placed.table[internals].contents.indexes.find(({ name }) => name === tuned.at)?.fields ?? []
+  const [field, second] = placed.table[internals].contents.indexes.find(({ name }) => name === resolved.at)?.fields ?? []
   if (field === undefined || second !== undefined)
-    throw new InvalidOption('at', `must name an index of one field: add .index(${JSON.stringify(tuned.at)}) to the table`)
-  return { ...tuned, path: placed.path, field }
+    throw new InvalidOption('at', `must name an index of one field: add .index(${JSON.stringify(resolved.at)}) to the table`)
+  return { ...resolved, path: placed.path, field }
 }
 
-export type TunedDue = ReturnType<typeof tunedDue>
+export type ResolvedDue = ReturnType<typeof resolvedDue>

@@ -2,7 +2,7 @@ import type { Patch } from 'immer'
 import type { ReplicaChange } from '../../../../../src/products/store/log/replica.js'
 import { headOfEntry } from '../../../../../src/values/rows/contents.js'
 import { keyOfHead } from '../../../../../src/values/rows/order.js'
-import type { TunedDue } from './options.js'
+import type { ResolvedDue } from './options.js'
 import { timeOf } from './queue.js'
 
 /**
@@ -12,7 +12,7 @@ import { timeOf } from './queue.js'
 export const removedBy = (
   changes: ReadonlyArray<Pick<ReplicaChange, 'patches'>>,
   entries: ReadonlyArray<string>,
-  { path, field: timeField }: Pick<TunedDue, 'path' | 'field'>,
+  { path, field: timeField }: Pick<ResolvedDue, 'path' | 'field'>,
 ): ReadonlyArray<string> => {
   if (entries.length === 0) return []
   const patches = changes.flatMap((change) => change.patches()).filter((patch) => path.every((key, i) => patch.path[i] === key))

@@ -6,7 +6,7 @@ import type { RunNote } from '../../../../../src/products/store/log/jobs.js'
 import type { RunLog } from '../log.js'
 import type { MarkRun } from '../runMarkers.js'
 import type { AttemptFailure } from './attempt.js'
-import type { TunedDue } from './options.js'
+import type { ResolvedDue } from './options.js'
 import { timeOf } from './queue.js'
 
 /*
@@ -40,7 +40,7 @@ export class Suspects {
   constructor(
     private readonly log: RunLog,
     private readonly mark: MarkRun,
-    private readonly options: Pick<TunedDue, 'concurrency' | 'pauseMs'>,
+    private readonly options: Pick<ResolvedDue, 'concurrency' | 'pauseMs'>,
     private readonly wallNow: () => number,
   ) {
     this.notes = new Map(log.notes.map((note) => [note.row, note]))

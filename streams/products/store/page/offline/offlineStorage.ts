@@ -34,10 +34,10 @@ export interface OfflineOptions {
  *   connectStore({ url: 'wss://example.org/store', slices: { counter }, token, offline: offlineStorage({ name: 'shop', user }) })
  */
 export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
-  const tuned = checked(options, { version: 1, onTrouble: warn }, { name: text, user: aUser, version: whole(), onTrouble: fn })
-  const { user, version } = tuned
-  const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
-  const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
+  const resolved = checked(options, { version: 1, onTrouble: warn }, { name: text, user: aUser, version: whole(), onTrouble: fn })
+  const { user, version } = resolved
+  const onTrouble = neverThrowing('onTrouble', resolved.onTrouble)
+  const name = `rxraft page ${JSON.stringify([resolved.name, user])}`
   const journals = new Set<TabJournal>()
   const erased$ = new Subject<void>()
   const schedulerOf = (): SchedulerLike => [...journals][0]?.page.scheduler ?? defaultClock

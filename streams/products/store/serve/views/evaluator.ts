@@ -22,7 +22,7 @@ import { withCloneAdvice } from '../../../../../src/values/cloneAdvice.js'
 import { once } from '../../../../base/once.js'
 import { wallNowOf } from '../../../../base/time/clock.js'
 import type { ReportError } from '../access.js'
-import type { TunedServeStore, User } from '../options.js'
+import type { ResolvedServeStore, User } from '../options.js'
 import { createCursorCipher } from '../signing.js'
 import { guardHeap } from './heapGuard.js'
 import { SlowRuns } from './slowRuns.js'
@@ -85,7 +85,7 @@ export class Evaluator {
   private readonly reportOnce: ReportError = once((what, error) => this.report(what, error))
 
   constructor(
-    private readonly options: TunedServeStore,
+    private readonly options: ResolvedServeStore,
     private readonly report: ReportError,
     private readonly monitor: CodeMonitor | undefined,
   ) {

@@ -9,7 +9,7 @@ import type { PageCounts, StoreInternals } from '../../internals.js'
 import { awaitReadIndex } from '../../../../server/calls/linearizableReads.js'
 import type { ReportError } from '../access.js'
 import type { Feed, Feeds, PageConnection } from '../feed.js'
-import type { TunedServeStore, User } from '../options.js'
+import type { ResolvedServeStore, User } from '../options.js'
 import { hasSameRights } from './sameRights.js'
 import { Evaluator, type PagePrincipal } from './evaluator.js'
 import { Serializer } from './serializer.js'
@@ -53,7 +53,7 @@ export class ViewFeeds implements Feeds, FeedContext {
       StoreInternals,
       'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts' | 'codeMonitor' | 'clock'
     >,
-    private readonly options: TunedServeStore,
+    private readonly options: ResolvedServeStore,
     readonly report: ReportError,
   ) {
     const { queries, maxQueries, maxMessageBytes } = options

@@ -4,8 +4,8 @@ import { maxClockSkewMs } from '../../../../../src/products/store/lead/clockVerd
 import type { State } from '../../../../../src/values/state.js'
 import { memorySink } from '../../archive/memorySink.js'
 import { type Archive, listHistories, openArchive } from '../../archive/openArchive.js'
-import { tunedArchive } from '../../archive/options.js'
-import { type Cluster, patienceMs } from '../cluster/cluster.js'
+import { resolvedArchive } from '../../archive/options.js'
+import { type Cluster, progressWithinMs } from '../cluster/cluster.js'
 import { messageOf } from '../../../../testing/runtime/story.js'
 import { differenceText } from './difference.js'
 import { isEqual } from './fingerprint.js'
@@ -17,7 +17,7 @@ import type { Change, History } from './history.js'
  */
 export const checkArchive = async (cluster: Cluster, clockErrorMs: number): Promise<void> => {
   const { app, bucket, checks, operator, run } = cluster
-  const { everyMs, keepMs } = tunedArchive({ ...app.archive, sink: memorySink() })
+  const { everyMs, keepMs } = resolvedArchive({ ...app.archive, sink: memorySink() })
   const { index, position } = checks.history.last
   const findLate = (): ReadonlyArray<string> =>
     cluster.servers.flatMap(({ id, running }) => {
@@ -26,7 +26,7 @@ export const checkArchive = async (cluster: Cluster, clockErrorMs: number): Prom
       return isSaved ? [] : `${id} has not archived ${position}: ${JSON.stringify(health)}`
     })
   try {
-    if (!(await operator.until(() => findLate().length === 0, patienceMs + 3 * everyMs))) throw new Error(findLate().join(' '))
+    if (!(await operator.until(() => findLate().length === 0, progressWithinMs + 3 * everyMs))) throw new Error(findLate().join(' '))
     checkDeletions(cluster, keepMs - (clockErrorMs === 0 ? 0 : 2 * clockErrorMs + maxClockSkewMs))
     // The replicas go on writing and deleting meanwhile.
     for (const objects of [new Map(bucket.objects), new Map(bucket.written)]) {

@@ -17,7 +17,7 @@ import { AppMachine, type Proposal, type Running } from './machine.js'
 import type { StoreRun } from '../story.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
-export const patienceMs = 120_000
+export const progressWithinMs = 120_000
 /** The time after a fault in which the protocol does not rest. Healing takes less. */
 const healingMs = 10_000
 /** Without faults, a message and the write that it causes take less. */
@@ -100,8 +100,8 @@ export class Cluster implements Target<AppMachine> {
     const { time, story } = this.run
     const since = time.now
     while (lacking().length > 0) {
-      if (time.now > Math.max(since, this.disturbedAt) + patienceMs)
-        story.fail('progress', `After ${patienceMs} ms without a new fault: ${lacking().join(' ')}`)
+      if (time.now > Math.max(since, this.disturbedAt) + progressWithinMs)
+        story.fail('progress', `After ${progressWithinMs} ms without a new fault: ${lacking().join(' ')}`)
       time.wake()
       await this.operator.sleep(100)
     }

@@ -1,7 +1,7 @@
 import type { Fault } from '../../../../testing/simulate/faults/fault.js'
 import type { NumberRange } from '../../../../testing/simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { TunedOptions } from '../options.js'
+import type { ResolvedOptions } from '../options.js'
 import type { Browser } from '../users/browser.js'
 import type { User } from '../users/user.js'
 
@@ -10,7 +10,7 @@ export interface Scene {
   readonly cluster: Cluster
   readonly users: ReadonlyArray<User>
   readonly browsers: ReadonlyArray<Browser>
-  readonly options: TunedOptions
+  readonly options: ResolvedOptions
 }
 
 /** A fault, or an act of the operator. */

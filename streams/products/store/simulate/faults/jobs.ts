@@ -56,8 +56,10 @@ const slowJob: StoreFault['act'] = async ({ cluster }, _, forMs) => {
       return timer(forMs + uploadMs, process.scheduler)
     }
     // The lags of two blocked leaders would keep the second one too, but only after the others have given it up.
-    const impatience$ = store.raft.role$.pipe(filter((role) => role === 'PreCandidate' && counts.starts === maxStarts && counts.ends === 0))
-    jobs.add(impatience$.subscribe(() => run.story.fail('progress', `${machine.id} does not wait for a job that has blocked before.`)))
+    const earlyElection$ = store.raft.role$.pipe(
+      filter((role) => role === 'PreCandidate' && counts.starts === maxStarts && counts.ends === 0),
+    )
+    jobs.add(earlyElection$.subscribe(() => run.story.fail('progress', `${machine.id} does not wait for a job that has blocked before.`)))
     process.enter(() => {
       const job = store.schedule(name, options, work).subscribe(({ _tag }) => _tag === 'Done' && counts.ends++)
       jobs.add(() => process.enter(() => job.unsubscribe()))

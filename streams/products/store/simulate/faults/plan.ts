@@ -1,7 +1,7 @@
 import { weighted } from '../../../../testing/simulate/plan.js'
 import { oneOf, whole } from '../../../../testing/simulate/random.js'
 import type { AnyApp } from '../application.js'
-import type { PlannedStoreFault, StoreFaultName, TunedOptions } from '../options.js'
+import type { PlannedStoreFault, StoreFaultName, ResolvedOptions } from '../options.js'
 import { randomFor } from '../../../../testing/runtime/process.js'
 import type { StoreFault } from './fault.js'
 import { jobFaults } from './jobs.js'
@@ -43,7 +43,7 @@ const gapsMs = [1_500, 3_000, 6_000]
 export const planOf = (
   seed: number,
   app: AnyApp,
-  { faults: asked, disasters, durationMs }: TunedOptions,
+  { faults: asked, disasters, durationMs }: ResolvedOptions,
 ): ReadonlyArray<PlannedStoreFault> => {
   const random = randomFor(seed, 'plan')
   const isAllowed = (name: StoreFaultName): boolean =>

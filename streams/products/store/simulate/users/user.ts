@@ -10,7 +10,7 @@ import { firstLiveValue, validQueryKey } from '../../read/queryError.js'
 import { oneOf, whole } from '../../../../testing/simulate/random.js'
 import type { SimulatedUser } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { TunedOptions } from '../options.js'
+import type { ResolvedOptions } from '../options.js'
 import { endOf, Process, randomFor } from '../../../../testing/runtime/process.js'
 import { commandText, endText } from '../story.js'
 import { isExpected, isNamed } from '../throws.js'
@@ -50,7 +50,7 @@ export class User {
     this.browser = web === null ? null : new Browser(name, cluster, web)
   }
 
-  begin({ visits, pauseMs }: TunedOptions): void {
+  begin({ visits, pauseMs }: ResolvedOptions): void {
     const maxVisits = typeof visits === 'object' ? visits[this.name] : visits
     this.process.enter(() => this.process.follow(this.repeatVisits(maxVisits ?? Infinity, pauseMs)))
   }

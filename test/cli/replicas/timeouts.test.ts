@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { asyncScheduler, map, of, timer, VirtualTimeScheduler } from 'rxjs'
-import { Patience } from '../../../cli/replicas/patience.js'
+import { Timeouts } from '../../../cli/replicas/timeouts.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import { accessOf } from '../../../streams/replica/admin/access.js'
 import type { Answers } from '../../../streams/replica/admin/answers.js'
@@ -89,20 +89,20 @@ describe('in a busy cluster, the command line', () => {
   })
 
   it('tries again although the replicas were calm before, as a dashboard must', () => {
-    const patience = new Patience(undefined, 3)
-    patience.hear(0)
-    for (let i = 0; i < 3; i++) patience.noteSilence(3_000)
-    expect([patience.assumeBusy(3_000, 1), patience.welcomeMs(), patience.assumeBusy(14_000, 1)]).toEqual([true, 11_000, false])
-    expect(patience.noteSilence(11_000)).not.toContain('restart')
+    const timeouts = new Timeouts(undefined, 3)
+    timeouts.hear(0)
+    for (let i = 0; i < 3; i++) timeouts.noteSilence(3_000)
+    expect([timeouts.assumeBusy(3_000, 1), timeouts.welcomeMs(), timeouts.assumeBusy(14_000, 1)]).toEqual([true, 11_000, false])
+    expect(timeouts.noteSilence(11_000)).not.toContain('restart')
   })
 
   it.each([
     [10_000, false, 3_000],
     [30_000, true, 7_000],
   ])("fits a second try into the user's limit of %d ms", (givenMs, triesAgain, welcomeMs) => {
-    const patience = new Patience(givenMs, 3)
-    for (let i = 0; i < 3; i++) patience.noteSilence(3_000)
-    expect([patience.assumeBusy(9_000, 3), patience.welcomeMs()]).toEqual([triesAgain, welcomeMs])
+    const timeouts = new Timeouts(givenMs, 3)
+    for (let i = 0; i < 3; i++) timeouts.noteSilence(3_000)
+    expect([timeouts.assumeBusy(9_000, 3), timeouts.welcomeMs()]).toEqual([triesAgain, welcomeMs])
   })
 
   it.concurrent('searches for a leader for longer than in a calm cluster', async () => {
@@ -112,9 +112,9 @@ describe('in a busy cluster, the command line', () => {
   })
 
   it('has a bound, whatever a replica says', () => {
-    const patience = new Patience(undefined, 3)
-    patience.hear(Infinity)
-    expect([patience.welcomeMs(), patience.limitMs(10_000)]).toEqual([43_000, 130_000])
+    const timeouts = new Timeouts(undefined, 3)
+    timeouts.hear(Infinity)
+    expect([timeouts.welcomeMs(), timeouts.limitMs(10_000)]).toEqual([43_000, 130_000])
   })
 
   it.each([

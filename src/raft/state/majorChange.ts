@@ -2,9 +2,9 @@ import { leaderOf, type Server } from './server.js'
 
 /**
  * True for a step that concerns background work. Most steps only append, commit or apply commands, and are not
- * milestones. A new snapshot is one, so a subscriber that keeps the last milestone keeps no dropped log in memory.
+ * major changes. A new snapshot is one, so a subscriber that keeps the last state keeps no dropped log in memory.
  */
-export const isMilestone = (before: Server, after: Server): boolean =>
+export const isMajorChange = (before: Server, after: Server): boolean =>
   before.currentTerm !== after.currentTerm ||
   before.lastRuns !== after.lastRuns ||
   (before.role !== after.role && changesLeader(before, after)) ||

@@ -16,7 +16,7 @@ const busySentence = 'The event loops of the replicas are busy (BusyEventLoop): 
  * The time limits of one command. Each step of a request waits for a turn of a replica's event loop. So the default
  * limits grow by the slack that the last welcome has named. The user's limit, `givenMs`, never grows.
  */
-export class Patience {
+export class Timeouts {
   /** Null until a replica has answered, and again when all have fallen silent. */
   private toldMs: number | null = null
   private assumedMs = 0

@@ -20,12 +20,12 @@ import { SlowNotices } from './slowNotices.js'
  * with their outcomes. At a follower they pass on to the leader, and are resent if they have blocked a leader.
  *
  *   clients ── Proposed ──┐
- *                         ├──▶ gate ── the same events, with entries ──▶ step
+ *                         ├──▶ admission ── the same events, with entries ──▶ step
  *   network ── Propose ───┘
  */
-export class Gate implements Protocol {
+export class Admission implements Protocol {
   readonly message$ = new Subject<Message>()
-  /** This gate, and the protocols behind it. */
+  /** This protocol, and the protocols behind it. */
   readonly protocols: ReadonlyArray<Protocol>
   readonly electionWaiting: ElectionWaiting
   /** Null unless the server runs. */
@@ -52,7 +52,7 @@ export class Gate implements Protocol {
     this.protocols = [this, this.notices]
   }
 
-  /** The sink of the clients, behind this gate. */
+  /** The sink of the clients, behind the admission. */
   around(clients: Sink): Sink {
     return sinkOf(
       ['Appended', 'Refused', 'Unanswered'],
@@ -72,7 +72,7 @@ export class Gate implements Protocol {
 
   readonly screens: Screens = {
     Propose: (batch) => {
-      if (!this.leading.isInOffice) return batch
+      if (!this.leading.isLeader) return batch
       this.attempt(() => this.leading.offer(batch))
       return null
     },
@@ -89,7 +89,7 @@ export class Gate implements Protocol {
     const { server } = this
     if (server === null) return
     if (batch.isResent === true) this.noteSuspect(batch)
-    if (this.leading.isInOffice) return this.leading.offer(batch)
+    if (this.leading.isLeader) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
     this.submit(withMarks(sent, this.options.code.runAgain))
     this.stepResend({ _tag: 'Forwarded', batch })
@@ -137,7 +137,7 @@ export class Gate implements Protocol {
     return resend._tag === 'Forwarded' ? isResent(resend.sent.batch) : resend._tag !== 'Idle'
   }
 
-  /** The loop would put off an event that a new state causes. So the gate acts in a turn of its own. */
+  /** The loop would put off an event that a new state causes. So the admission acts in a turn of its own. */
   private moved(server: Server): void {
     this.server = server
     if (isWorkDone(this.notices.work, server)) this.notices.dispatch({ _tag: 'WorkDone' })

@@ -9,13 +9,13 @@ import { readPacked } from './payload.js'
 const blockBytes = 1 << 16
 
 /** Returns the bytes from which the packed entries of a record are read. */
-export type Keep = (payload: Uint8Array, firstIndex: number) => Uint8Array
+export type PayloadPool = (payload: Uint8Array, firstIndex: number) => Uint8Array
 
 /**
  * Copies payloads into blocks of its own. It leaves out the entries up to `snapshotIndex`: the log is about to drop
  * them, and the process would not give the memory of their blocks back.
  */
-export const keeper = (snapshotIndex: number): Keep => {
+export const createPayloadPool = (snapshotIndex: number): PayloadPool => {
   let block = new Uint8Array(0)
   let used = 0
   return (payload, firstIndex) => {

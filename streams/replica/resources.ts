@@ -6,18 +6,18 @@ import { Events } from './autopilot/events.js'
 import type { AdmitAdmin } from '../network/tcp/options.js'
 import { Conditions } from '../server/life/conditions.js'
 import { LagWatch } from '../server/life/lagWatch.js'
-import { ServerStates } from '../server/life/milestones.js'
+import { ServerStates } from '../server/life/majorChanges.js'
 import type { SharedWiring } from '../server/contract/wiring.js'
 import type { Notify } from '../storage/disk/notice.js'
 import { forDatabase, rewording } from './advice.js'
 import { checkMessageLimit } from './messageLimit.js'
-import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
-import { notifying, pilotedRuntime, type Platform } from './runtime.js'
+import { type ReplicaOptions, type ResolvedReplica, resolvedReplica } from './options.js'
+import { notifying, automaticRuntime, type Platform } from './runtime.js'
 
-/** The parts that are made before the server: a disk, a port, an autopilot and its events. Nothing is open yet. */
-export interface Site extends ReturnType<typeof pilotedRuntime> {
+/** What is made before the server: a disk, a port, an autopilot and its events. Nothing is open yet. */
+export interface ReplicaResources extends ReturnType<typeof automaticRuntime> {
   readonly id: NodeId
-  readonly options: TunedReplica
+  readonly options: ResolvedReplica
   /** Aborts the opening. */
   readonly signal: Signal | undefined
   readonly platform: Platform
@@ -31,8 +31,8 @@ export interface Site extends ReturnType<typeof pilotedRuntime> {
 }
 
 /** Throws `InvalidOption`. */
-export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
-  const options = tunedReplica(given)
+export const createResources = (platform: Platform, given: ReplicaOptions): ReplicaResources => {
+  const options = resolvedReplica(given)
   checkMessageLimit(options)
   const { id, scheduler = defaultClock } = options
   const signal = signalIn({ signal: options.signal })
@@ -50,7 +50,7 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const absentVoters = (): ReadonlyArray<NodeId> => runtime.autopilot.absentVoters()
   const lags = new LagWatch({ id, server: () => state$.current, absentVoters, scheduler: clockOf(scheduler), warn })
   const hooks = { admitAdmin, slackMs: lags.slackMs }
-  const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
+  const runtime = automaticRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
   platform.takeFound?.(() => runtime.autopilot.found())
   const { isHeld$, reachesAll } = runtime.autopilot
   const ofReplica = rewording(runtime.autopilot)

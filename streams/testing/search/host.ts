@@ -15,7 +15,7 @@ import { keyOfEntry, keyOfMessage, renamedEntry, renamedMessage, type Renaming, 
  * A server and its disk, as a value: the part of a cluster's state that belongs to one server. `HandServer` is the same
  * as an object that changes.
  */
-export interface Site {
+export interface Host {
   readonly server: Server
   /** The state that is certainly on its disk. */
   readonly disk: Recovered
@@ -27,7 +27,7 @@ export interface Site {
 }
 
 /**
- * The canonical form of a site: sites that will behave alike have the same form. It leaves out these parts or makes
+ * The canonical form of a host: hosts that will behave alike have the same form. It leaves out these parts or makes
  * them relative, because nothing depends on them:
  *
  *  - Generations of timers become 0: the search tries a timeout only with the present one, because an old one changes
@@ -41,7 +41,7 @@ export interface Site {
  *  - The request at which a match was learned becomes the last one of all: no disk loses anything here.
  *  - Heartbeats without an answer are counted to `silences`: see `silencesOf`.
  */
-export const canonical = ({ server, disk, unsynced, waiting, flushDue }: Site, silences: number): Site => {
+export const canonical = ({ server, disk, unsynced, waiting, flushDue }: Host, silences: number): Host => {
   const { acknowledged, index, pending } = server.writeProgress
   const relative = (seq: WriteSeq): WriteSeq => writeSeq(Math.max(0, seq - acknowledged))
   const role = canonicalRole(server.role, relative, silences)
@@ -98,25 +98,25 @@ const canonicalProgress = (progress: Progress, silences: number): Progress =>
     matchedAt: messageSeq(Number.MAX_SAFE_INTEGER),
   })
 
-/** The same site if no server crashes any more: only a server that starts reads the commit index on its disk. */
-export const afterLastRestart = (site: Site): Site => ({
-  ...site,
-  disk: { ...site.disk, commitIndex: logIndex(0) },
-  unsynced: site.unsynced.filter(({ _tag }) => _tag !== 'CommitIndex'),
+/** The same host if no server crashes any more: only a server that starts reads the commit index on its disk. */
+export const afterLastRestart = (host: Host): Host => ({
+  ...host,
+  disk: { ...host.disk, commitIndex: logIndex(0) },
+  unsynced: host.unsynced.filter(({ _tag }) => _tag !== 'CommitIndex'),
 })
 
 /** The answers that wait here for `leader`, with new numbers, because its unanswered requests have changed. */
-export const renumbered = (site: Site, leader: NodeId, numberOf: (seq: number) => number): Site => {
-  const waiting = site.waiting.map((send) => {
+export const renumbered = (host: Host, leader: NodeId, numberOf: (seq: number) => number): Host => {
+  const waiting = host.waiting.map((send) => {
     const { message } = send
     if (message._tag !== 'AppendEntriesReply' || message.to !== leader) return send
     return { ...send, message: withSeq(message, numberOf(message.re)) }
   })
-  return canonical({ ...site, waiting }, allSilences)
+  return canonical({ ...host, waiting }, allSilences)
 }
 
-/** The same text for equal canonical sites, and different texts for different ones. */
-export const keyOfSite = ({ server, disk, unsynced, waiting, flushDue }: Site): string => {
+/** The same text for equal canonical hosts, and different texts for different ones. */
+export const keyOfHost = ({ server, disk, unsynced, waiting, flushDue }: Host): string => {
   const { id, currentTerm, votedFor, log, commitIndex, lastApplied, applyingIndex, role, writeProgress } = server
   return [
     `${id}${flushDue ? '!' : ''} T${currentTerm} ${votedFor} ${keyOfLog(log)} ${commitIndex} ${applyingIndex} ${lastApplied}`,
@@ -165,7 +165,7 @@ const keyOfRecord = (record: DiskRecord): string => {
 }
 
 /** The same with other names. The log begins with all servers as voters, whatever their names. */
-export const renamedSite = ({ server, disk, unsynced, waiting, flushDue }: Site, to: Renaming): Site => {
+export const renamedHost = ({ server, disk, unsynced, waiting, flushDue }: Host, to: Renaming): Host => {
   const orNull = (id: NodeId | null): NodeId | null => (id === null ? null : to(id))
   return canonical(
     {

@@ -5,19 +5,20 @@ import { Run } from '../../../src/raft/state/runs.js'
 import { unlessThrown } from '../../../src/thrown.js'
 
 /*
- * The bytes that pieces carry:
+ * The bytes that fragments carry:
  *
  *   length of the envelope u32 | envelope as JSON | content
  *
- * There is no connection, so each parcel has all that the greeting of TCP says once. A bundle has several parcels:
+ * A message here is an envelope with its content. A message of Raft is one kind of content.
+ * There is no connection, so each message has all that the greeting of TCP says once. A bundle has several messages:
  *
- *   0 u32 | length of a parcel u32 | that parcel | length of the next u32 | …
+ *   0 u32 | length of a message u32 | that message | length of the next u32 | …
  */
 
 const Greeting = t.type({
   /**
    * The content is a message of Raft, the nonce of a challenge or of its proof, a step of a replica's probe, a request
-   * for missing pieces, or the nonce of the receiver's run, which the sender refuses as a copy. A nudge is empty.
+   * for missing fragments, or the nonce of the receiver's run, which the sender refuses as a copy. A nudge is empty.
    */
   kind: t.keyof({
     Message: null,
@@ -44,17 +45,17 @@ export const newestProtocol = 2
 
 export type Envelope = t.TypeOf<typeof Envelope>
 
-export interface Parcel {
+export interface ByteMessage {
   readonly envelope: Envelope
   readonly content: Uint8Array
 }
 
 const lengthBytes = 4
 
-/** An envelope has some hundred bytes. The bounds for waiting parcels count only their content, so it needs its own. */
+/** An envelope has some hundred bytes. Bounds for waiting messages count only their content, so it needs its own. */
 const maxEnvelopeBytes = 4_096
 
-export const encodeParcel = ({ envelope, content }: Parcel): Uint8Array => {
+export const encodeByteMessage = ({ envelope, content }: ByteMessage): Uint8Array => {
   const json = Buffer.from(JSON.stringify(envelope))
   return joinIntoCopy([lengthOf(json.length), json, content])
 }
@@ -65,28 +66,28 @@ const lengthOf = (length: number): Uint8Array => {
   return bytes
 }
 
-export const bundleOf = (parcels: ReadonlyArray<Uint8Array>): Uint8Array =>
-  joinIntoCopy([lengthOf(0), ...parcels.flatMap((parcel) => [lengthOf(parcel.length), parcel])])
+export const bundleOf = (messages: ReadonlyArray<Uint8Array>): Uint8Array =>
+  joinIntoCopy([lengthOf(0), ...messages.flatMap((message) => [lengthOf(message.length), message])])
 
-/** The length of a bundle of `count` parcels whose lengths add up to `bytes`. */
+/** The length of a bundle of `count` messages whose lengths add up to `bytes`. */
 export const bundledLength = (count: number, bytes: number): number => lengthBytes * (count + 1) + bytes
 
-/** The parcels in a bundle, or the bytes themselves if they are none. */
+/** The messages in a bundle, or the bytes themselves if they are none. */
 export const unbundled = (bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   if (bytes.length < lengthBytes || view.getUint32(0) !== 0) return [bytes]
-  const parcels: Uint8Array[] = []
+  const messages: Uint8Array[] = []
   for (let at = lengthBytes; at + lengthBytes <= bytes.length;) {
     const end = at + lengthBytes + view.getUint32(at)
     // A copy, or an entry that the log keeps would keep the whole bundle.
-    parcels.push(bytes.slice(at + lengthBytes, end))
+    messages.push(bytes.slice(at + lengthBytes, end))
     at = end
   }
-  return parcels
+  return messages
 }
 
-/** Null if the bytes are no parcel of this release. */
-export const parcelIn = (bytes: Uint8Array): Parcel | null =>
+/** Null if the bytes are not a message of this release. */
+export const byteMessageIn = (bytes: Uint8Array): ByteMessage | null =>
   unlessThrown(() => {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     const length = buffer.readUInt32BE()

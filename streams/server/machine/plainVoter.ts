@@ -12,7 +12,7 @@ import type { Protocol } from '../../loop/router.js'
 import { piped, type Sink } from '../../loop/sink.js'
 import { Conditions } from '../life/conditions.js'
 import type { DataOwner } from '../contract/foreignData.js'
-import { ServerStates } from '../life/milestones.js'
+import { ServerStates } from '../life/majorChanges.js'
 import type { Warn } from '../life/warnings.js'
 import type { Wiring } from '../contract/wiring.js'
 
@@ -23,22 +23,22 @@ import type { Wiring } from '../contract/wiring.js'
  */
 
 /** Adds that to the wiring of a server that has no `scanMachine`. */
-export const withStandIn = (wiring: Wiring, owner: DataOwner, warn: Warn): Wiring => {
+export const withPlainVoter = (wiring: Wiring, owner: DataOwner, warn: Warn): Wiring => {
   const { state$ = new ServerStates(), conditions = new Conditions() } = wiring
-  const standIn = new StandIn(state$)
-  conditions.follow(standIn.condition$)
-  standIn.condition$.pipe(filter(Boolean), take(1)).subscribe(({ message }) => warn(message))
+  const voter = new PlainVoter(state$)
+  conditions.follow(voter.condition$)
+  voter.condition$.pipe(filter(Boolean), take(1)).subscribe(({ message }) => warn(message))
   return {
     ...wiring,
     state$,
     conditions,
-    dataOwner: { ...owner, onTakenOver: (kind) => (standIn.hasSnapshotOfScan = kind === 'Scan') },
-    protocols: [...(wiring.protocols ?? []), standIn],
-    standIn,
+    dataOwner: { ...owner, onTakenOver: (kind) => (voter.hasSnapshotOfScan = kind === 'Scan') },
+    protocols: [...(wiring.protocols ?? []), voter],
+    plain: voter,
   }
 }
 
-class StandIn implements Protocol {
+class PlainVoter implements Protocol {
   /** Counts only while the log has no command. */
   hasSnapshotOfScan = false
   readonly condition$: Observable<Condition | null>
@@ -46,7 +46,7 @@ class StandIn implements Protocol {
   readonly #asked$ = new Subject<NodeId>()
 
   constructor(private readonly state$: ServerStates) {
-    this.condition$ = state$.milestone$.pipe(
+    this.condition$ = state$.major$.pipe(
       changesOf(leads),
       switchMap((isLeading) => (isLeading ? this.#conditionOfLeader() : of(null))),
     )

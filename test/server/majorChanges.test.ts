@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { distinctUntilChanged, map, type Observable, withLatestFrom } from 'rxjs'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
-import { milestonesOf, ServerStates } from '../../streams/server/life/milestones.js'
+import { majorChangesOf, ServerStates } from '../../streams/server/life/majorChanges.js'
 import { alone, cluster, type ClusterOptions, leading, now, seen } from './cluster.js'
 import { seededRandom } from '../virtualTime.js'
 
@@ -26,12 +26,12 @@ const started = (options: ClusterOptions = {}) => {
   return { servers, states, network, run }
 }
 
-it.each([1, 2, 3, 4, 5])('milestones show each change that concerns background work in its own step, seed %d', (seed) => {
+it.each([1, 2, 3, 4, 5])('major changes show each change that concerns background work in its own step, seed %d', (seed) => {
   const { servers, states, network, run } = started({ seed, server: { snapshots: {} } })
   const random = seededRandom(seed)
   const oneOf = <T>(all: ReadonlyArray<T>) => all[Math.floor(random() * all.length)]!
   const ofSteps = servers.map(({ state$ }) => seen(concernsIn(state$)))
-  const ofMilestones = states.map((state$) => seen(concernsIn(milestonesOf(state$))))
+  const ofMajorChanges = states.map((state$) => seen(concernsIn(majorChangesOf(state$))))
   run(2_000)
   for (let round = 0; round < 150; round++) {
     const server = oneOf(servers)
@@ -47,18 +47,18 @@ it.each([1, 2, 3, 4, 5])('milestones show each change that concerns background w
     run(oneOf([3, 30, 700]))
   }
   expect(ofSteps[0]!.length).toBeGreaterThan(30)
-  expect(ofMilestones).toEqual(ofSteps)
+  expect(ofMajorChanges).toEqual(ofSteps)
 })
 
-it('commands make no milestone, but a new subscriber gets the newest state', () => {
+it('commands make no major change, but a new subscriber gets the newest state', () => {
   const { servers, states, run } = started()
   run(2_000)
   const leader = leading(servers)
   const state$ = states[servers.indexOf(leader)]!
-  const indexes = seen(milestonesOf(state$), ({ lastApplied }) => lastApplied)
+  const indexes = seen(majorChangesOf(state$), ({ lastApplied }) => lastApplied)
   leader.propose('x')
   run(500)
-  expect([indexes, now(milestonesOf(state$))?.lastApplied, state$.current?.lastApplied]).toEqual([[1], 2, 2])
+  expect([indexes, now(majorChangesOf(state$))?.lastApplied, state$.current?.lastApplied]).toEqual([[1], 2, 2])
   leader.kill()
   expect([indexes, state$.current]).toEqual([[1, '|'], null])
 })

@@ -8,25 +8,25 @@ import { printEffect, printMessage } from '../../../src/raft/print.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { type DiskRecord, isOnDisk, recordsOf, written } from '../disk.js'
 import { rankOfSeq, withSeq } from './messages.js'
-import { canonical, type Site } from './site.js'
+import { canonical, type Host } from './host.js'
 
-/** The kinds of moves at one site. */
-export type SiteEvent =
+/** The kinds of moves at one host. */
+export type HostEvent =
   | { readonly _tag: 'Happens'; readonly event: RaftEvent }
   /** The disk has done the first `count` unacknowledged writes. */
   | { readonly _tag: 'Persists'; readonly count: number }
   /** The server crashes and starts again. The first `survive` unacknowledged records are on its disk. */
   | { readonly _tag: 'Crashes'; readonly survive: number }
 
-/** The result of an event at a site. It depends only on values, so equal events are done only once. */
-export interface SiteStep {
-  readonly site: Site
+/** The result of an event at a host. It depends only on values, so equal events are done only once. */
+export interface HostStep {
+  readonly host: Host
   readonly sent: ReadonlyArray<Message>
-  /** As `site`, with the original numbers of the requests. */
+  /** As `host`, with the original numbers of the requests. */
   readonly server: Server
 }
 
-export interface SiteOptions {
+export interface HostOptions {
   readonly step: typeof checkedStep
   /**
    * True: a turn of the loop may hold several events, and `Flush` is an event that may come late. False: each event is
@@ -37,21 +37,21 @@ export interface SiteOptions {
   readonly silences: number
 }
 
-/** Does one event at a site while time stands still, and makes the result canonical. */
-export const stepSite = (before: Site, event: SiteEvent, options: SiteOptions): SiteStep => {
-  const { site, sent } = takeTurn(before, event, options, 0)
-  const { server } = site
-  return { site: canonical(site, options.silences), sent: sent.map((message) => numbered(message, server, event)), server }
+/** Does one event at a host while time stands still, and makes the result canonical. */
+export const stepHost = (before: Host, event: HostEvent, options: HostOptions): HostStep => {
+  const { host, sent } = takeTurn(before, event, options, 0)
+  const { server } = host
+  return { host: canonical(host, options.silences), sent: sent.map((message) => numbered(message, server, event)), server }
 }
 
-type TurnOptions = Pick<SiteOptions, 'step' | 'longTurns'>
+type TurnOptions = Pick<HostOptions, 'step' | 'longTurns'>
 
 /**
- * Does one event at a site, at the time `at`. The state machine answers at once. Everything else that needs a call in
+ * Does one event at a host, at the time `at`. The state machine answers at once. Everything else that needs a call in
  * cluster.ts is an event here.
  */
-export const takeTurn = (site: Site, event: SiteEvent, options: TurnOptions, at: number): Pick<SiteStep, 'site' | 'sent'> => {
-  const turn = new SiteTurn(site, options, at)
+export const takeTurn = (host: Host, event: HostEvent, options: TurnOptions, at: number): Pick<HostStep, 'host' | 'sent'> => {
+  const turn = new HostTurn(host, options, at)
   switch (event._tag) {
     case 'Happens':
       turn.take(event.event)
@@ -65,11 +65,11 @@ export const takeTurn = (site: Site, event: SiteEvent, options: TurnOptions, at:
   }
   turn.end()
   const { server, disk, unsynced, waiting, flushDue, sent } = turn
-  return { site: { server, disk, unsynced, waiting, flushDue }, sent }
+  return { host: { server, disk, unsynced, waiting, flushDue }, sent }
 }
 
-/** A turn of a site: its server and its disk, while they do an event. */
-class SiteTurn {
+/** A turn of a host: its server and its disk, while they do an event. */
+class HostTurn {
   server: Server
   disk: Recovered
   unsynced: ReadonlyArray<DiskRecord>
@@ -80,7 +80,7 @@ class SiteTurn {
   private given: LogIndex
 
   constructor(
-    { server, disk, unsynced, waiting, flushDue }: Site,
+    { server, disk, unsynced, waiting, flushDue }: Host,
     private readonly options: TurnOptions,
     private readonly at: number,
   ) {
@@ -184,7 +184,7 @@ class SiteTurn {
  * A message with the number that it has in the search: for a request, its rank among the unanswered requests of its
  * leader. A refusal that only reports a newer term answers nothing in that term: 0.
  */
-const numbered = (message: Message, sender: Server, event: SiteEvent): Message => {
+const numbered = (message: Message, sender: Server, event: HostEvent): Message => {
   if (message._tag === 'AppendEntries') return withSeq(message, rankOfSeq(message, sender))
   const asked = event._tag === 'Happens' && event.event._tag === 'Received' ? event.event.message : message
   return message._tag === 'AppendEntriesReply' && message.term !== asked.term ? withSeq(message, 0) : message

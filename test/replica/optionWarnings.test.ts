@@ -3,13 +3,13 @@ import { defaultHealing, nextRemedy } from '../../src/raft/autopilot/healing.js'
 import type { Status } from '../../src/raft/autopilot/status.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { type ReplicaOptions, tunedReplica } from '../../streams/replica/options.js'
-import { trapsIn } from '../../streams/replica/traps.js'
+import { type ReplicaOptions, resolvedReplica } from '../../streams/replica/options.js'
+import { optionWarnings } from '../../streams/replica/optionWarnings.js'
 
 const peersOf = (names: string): string => names.replace(/\w+/g, (name, at: number) => `${name}=127.0.0.1:${7_000 + at}`)
 
 const warningsOf = (options: Partial<ReplicaOptions>): ReadonlyArray<string> =>
-  trapsIn(tunedReplica({ id: 'n1', data: 'data', peers: peersOf('n1 n2 n3'), ...options }))
+  optionWarnings(resolvedReplica({ id: 'n1', data: 'data', peers: peersOf('n1 n2 n3'), ...options }))
 
 describe('the three founders that always vote', () => {
   it('are named at the start, if others stand first in `peers`', () => {

@@ -9,7 +9,7 @@ const pollMs = 2
  * It waits neither on fake timers nor for a virtual time that stands still, because nothing advances the clock of a
  * test that awaits `close()`.
  */
-export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
+export const untilIdle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
   defer(() =>
     isBusy() && !runsOnFakeTimers(scheduler)
       ? interval(pollMs, scheduler).pipe(takeWhile(isBusy), takeUntil(whenTimeStandsStill(scheduler)))

@@ -44,7 +44,7 @@ interface Memory {
 
 const isVisible = (page: Page): boolean => page.visibilityState === 'visible'
 
-/** The site in this browser. */
+/** The resources of that site in this browser. */
 export const tabResourcesOf = (site: string): TabResources => {
   const { document: page, sessionStorage: memory } = globalThis as unknown as { readonly document?: Page; readonly sessionStorage?: Memory }
   const prefix = `${site} `

@@ -6,9 +6,9 @@ import { NodeId } from '../../../src/raft/ids.js'
  *   "rx" | format u8 | cluster | from | to | nonce of the run, 16 bytes | number u64 | index u32 | count u32 | body
  *   '------------------------- link -----------------------------------'
  *
- * A name is its length as u8, and its characters. The pieces of a run have rising numbers. This is piece `index` of a
- * parcel with `count` pieces, whose numbers follow each other. In the format 2 the body is sealed (seal.ts), and in the
- * format 1 it is not.
+ * A name is its length as u8, and its characters. The fragments of a run have rising numbers. This is fragment
+ * `index` of a message with `count` fragments, whose numbers follow each other. In the format 2 the body is sealed
+ * (seal.ts), and in the format 1 it is not.
  */
 
 const magic = 'rx'
@@ -17,7 +17,7 @@ export const nonceBytes = 16
 const placeBytes = 16
 /** The numbers of a run rise by at least this much in each second. */
 export const numbersPerSecond = 1_000_000
-/** No parcel begins with a piece once one of its link has arrived whose number is higher by this much. */
+/** No message begins with a fragment once one of its link has arrived whose number is higher by this much. */
 export const maxLateness = 5 * numbersPerSecond
 
 /** The way from one run of a server to another server. */
@@ -28,15 +28,15 @@ export interface ByteLink {
   readonly to: NodeId
 }
 
-/** The place of a piece among those of its run. */
+/** The place of a fragment among those of its run. */
 export interface FragmentPlace {
   readonly number: number
   readonly index: number
   readonly count: number
 }
 
-export interface Piece extends ByteLink, FragmentPlace {
-  /** The first bytes of the header, which all pieces of a link share. */
+export interface Fragment extends ByteLink, FragmentPlace {
+  /** The first bytes of the header, which all fragments of a link share. */
   readonly link: Buffer
   readonly header: Buffer
   readonly body: Buffer
@@ -59,8 +59,8 @@ export const headerOf = (link: Buffer, { number, index, count }: FragmentPlace):
   return header
 }
 
-/** Null if the bytes are no piece. Nothing in the result is proved yet. */
-export const pieceIn = ({ buffer, byteOffset, length }: Uint8Array): Piece | null => {
+/** Null if the bytes are no fragment. Nothing in the result is proved yet. */
+export const fragmentIn = ({ buffer, byteOffset, length }: Uint8Array): Fragment | null => {
   const bytes = Buffer.from(buffer, byteOffset, length)
   const format = bytes[magic.length]
   if (bytes.toString('latin1', 0, magic.length) !== magic || (format !== formats.plain && format !== formats.sealed)) return null

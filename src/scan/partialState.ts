@@ -5,11 +5,11 @@ import type { Layout } from './layout.js'
 import { mapFields } from '../pairs.js'
 
 /*
- * A codec sees only an excerpt of the state, which lacks the rows that a command has left alone. Its output is then
+ * A codec sees only a partial state, which lacks the rows that a command has left alone. Its output is then
  * grafted onto its output for the state before. So rxraft interprets no rule of a schema.
  *
  *   state     { n: 7, users: { ann, BEN, eve }, log: [a, b, C] }
- *   excerpt   { n: 7, users: { BEN },           log: [C] }
+ *   partial   { n: 7, users: { BEN },           log: [C] }
  */
 
 type List = ReadonlyArray<unknown>
@@ -17,29 +17,29 @@ type List = ReadonlyArray<unknown>
 /** Chooses the output for a part that the codec has seen as a whole. */
 type Choose = (former: unknown, converted: unknown) => unknown
 
-export interface Excerpt {
+export interface PartialState {
   readonly value: unknown
   /** The codec's output for the whole, from its output for `value`, and its former output for the whole. */
   readonly graft: (converted: unknown, former: unknown, choose?: Choose) => unknown
 }
 
-/** The excerpt of `next`, which follows `previous`. */
-export const excerptOf = (layout: Layout, next: unknown, previous: unknown): Excerpt => {
-  const excerpt = cut(layout, next, previous)
-  const value = excerpt === null ? next : excerpt.value
+/** The partial state of `next`, which follows `previous`. */
+export const partialStateOf = (layout: Layout, next: unknown, previous: unknown): PartialState => {
+  const partial = cut(layout, next, previous)
+  const value = partial === null ? next : partial.value
   return {
     value,
     graft: (converted, former, choose) => {
       if (next !== undefined && Object.is(next, previous)) return former
-      if (Object.is(converted, value) && (excerpt === null || former === previous)) return next
-      if (excerpt !== null) return Object.freeze(excerpt.graft(converted, former, choose))
+      if (Object.is(converted, value) && (partial === null || former === previous)) return next
+      if (partial !== null) return Object.freeze(partial.graft(converted, former, choose))
       return choose === undefined ? converted : choose(former, converted)
     },
   }
 }
 
 /** The value with empty collections. */
-export const withoutRows = (layout: Layout, value: unknown): unknown => excerptOf(layout, value, value).value
+export const withoutRows = (layout: Layout, value: unknown): unknown => partialStateOf(layout, value, value).value
 
 /** The value with only the last row of each collection. */
 export const withLastRows = (layout: Layout, value: unknown): unknown => {
@@ -55,7 +55,7 @@ export const withLastRows = (layout: Layout, value: unknown): unknown => {
 }
 
 /** Null if the codec must see the part as a whole. */
-const cut = (layout: Layout, next: unknown, previous: unknown): Excerpt | null => {
+const cut = (layout: Layout, next: unknown, previous: unknown): PartialState | null => {
   if (layout === null) return null
   if (isObjectLiteral(next) && isObjectLiteral(previous))
     return 'fields' in layout ? ofFields(layout.fields, next, previous) : ofRecord(layout.rows, next, previous)
@@ -67,9 +67,9 @@ const cut = (layout: Layout, next: unknown, previous: unknown): Excerpt | null =
 /** The codec must see a list with holes, with names or of another class, so that its command fails. */
 const isOrdinary = (list: List): boolean => Object.values(list).length === list.length && list.constructor.name === 'Array'
 
-const ofFields = (layouts: ReadonlyMap<string, Layout>, next: State, previous: State): Excerpt => {
-  const parts = new Map(Object.keys(next).map((key) => [key, excerptOf(layouts.get(key) ?? null, next[key], partAt(previous, key))]))
-  const added = excerptOf(null, undefined, undefined)
+const ofFields = (layouts: ReadonlyMap<string, Layout>, next: State, previous: State): PartialState => {
+  const parts = new Map(Object.keys(next).map((key) => [key, partialStateOf(layouts.get(key) ?? null, next[key], partAt(previous, key))]))
+  const added = partialStateOf(null, undefined, undefined)
   return {
     value: mapFields(next, (_, key) => parts.get(key)!.value),
     graft: (converted, former, choose) =>
@@ -77,9 +77,9 @@ const ofFields = (layouts: ReadonlyMap<string, Layout>, next: State, previous: S
   }
 }
 
-const ofRecord = (layout: Layout, next: State, previous: State): Excerpt => {
+const ofRecord = (layout: Layout, next: State, previous: State): PartialState => {
   const changed = next === previous ? [] : changedKeys(next, previous).changed
-  const parts = new Map(changed.map((key) => [key, excerptOf(layout, next[key], partAt(previous, key))]))
+  const parts = new Map(changed.map((key) => [key, partialStateOf(layout, next[key], partAt(previous, key))]))
   return {
     value: Object.fromEntries([...parts].map(([key, { value }]) => [key, value])),
     graft: (converted, former, choose) => {
@@ -95,14 +95,14 @@ const ofRecord = (layout: Layout, next: State, previous: State): Excerpt => {
   }
 }
 
-const ofList = (layout: Layout, next: List, previous: List, { tailAt, changed }: ItemChanges): Excerpt => {
+const ofList = (layout: Layout, next: List, previous: List, { tailAt, changed }: ItemChanges): PartialState => {
   const formerTailAt = previous.length - (next.length - tailAt)
   /** The former index of each object that has left its place. It may only have moved. */
   const displaced = new Map<unknown, number>()
   for (const at of changed) displaced.set(previous[at], at)
   for (let at = tailAt; at < formerTailAt; at++) displaced.set(previous[at], at)
   const hasMoved = (at: number): boolean => typeof next[at] === 'object' && displaced.has(next[at])
-  const parts = changed.filter((at) => !hasMoved(at)).map((at) => excerptOf(layout, next[at], previous[at]))
+  const parts = changed.filter((at) => !hasMoved(at)).map((at) => partialStateOf(layout, next[at], previous[at]))
   return {
     value: parts.map(({ value }) => value),
     graft: (converted, formerList, choose) => {

@@ -86,7 +86,7 @@ const objectOf = (below: Below, isZod: boolean, first: Shape, second: Shape) => 
   return shape('object', schema, make, first, second)
 }
 
-/** A rule over all rows, which no excerpt can judge. */
+/** A rule over all rows, which no partial state can judge. */
 const hasGoodLength = (list: unknown) => !Array.isArray(list) || list.length % 4 !== 3
 
 const listOf = (below: Below, isZod: boolean, row: Shape) => {
@@ -167,9 +167,9 @@ const print = (value: unknown) =>
 const partsOf = (value: unknown): unknown[] =>
   typeof value === 'object' && value !== null ? [value, ...Object.values(value).flatMap(partsOf)] : []
 
-export const excerptChecks = ['outcome', 'state', 'follower', 'mutable']
+export const partialStateChecks = ['outcome', 'state', 'follower', 'mutable']
 
-export const runExcerptOracle = (seed: number): ReadonlyArray<Violation> => {
+export const runPartialStateOracle = (seed: number): ReadonlyArray<Violation> => {
   const below = diceOf(seed)
   const { say, violations } = findings()
   const isZod = seed % 2 === 0
