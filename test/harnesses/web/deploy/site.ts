@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import type { ReplicaHealth } from '../../../../streams/replica/health.js'
+import type { ReplicaHealth } from '../../../../streams/node.js'
 import { type Built, built, type Release } from './releases.js'
 
 /** A limit that only ends a hang. */
