@@ -1,7 +1,8 @@
 import { firstValueFrom, lastValueFrom } from 'rxjs'
 import { createRaft, type Raft } from '../streams/index.js'
 import { nodeId, votersOnly } from '../streams/core.js'
-import { bootstrap, diskStorage, openRaft, readIdentity, tcpNetwork } from '../streams/node.js'
+import { bootstrap, diskStorage, openRaft, tcpNetwork } from '../streams/node.js'
+import { readIdentity } from '../streams/storage/disk/identity.js'
 import { proposeAll } from './memory.js'
 import { perSecond } from './measure.js'
 

@@ -1,7 +1,8 @@
 import { firstValueFrom, lastValueFrom, shareReplay } from 'rxjs'
 import { nodeId, votersOnly } from '../streams/core.js'
 import { createKvServer } from '../streams/kv.js'
-import { bootstrap, diskStorage, kvHttp, readIdentity, tcpNetwork } from '../streams/node.js'
+import { bootstrap, diskStorage, kvHttp, tcpNetwork } from '../streams/node.js'
+import { readIdentity } from '../streams/storage/disk/identity.js'
 
 const [id, directory, peerPorts, allPorts] = process.argv.slice(2) as [string, string, string, string]
 const peers = JSON.parse(peerPorts) as Record<string, number>

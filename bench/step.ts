@@ -1,7 +1,6 @@
 import type { RaftEvent, Server } from '../streams/index.js'
 import {
   checkedStep,
-  commandEntry,
   defaultSettings,
   fresh,
   logFrom,
@@ -13,6 +12,7 @@ import {
   term,
   votersOnly,
 } from '../streams/core.js'
+import { commandEntry } from '../src/raft/state/entry.js'
 import { nsPerCall } from './measure.js'
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')]

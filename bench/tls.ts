@@ -1,6 +1,7 @@
 import { firstValueFrom, from, Subject } from 'rxjs'
 import { certify, newAuthority } from '../cli/certificates/certificate.js'
-import { commandEntry, type Entry, type Message, nodeId } from '../streams/core.js'
+import { type Entry, type Message, nodeId } from '../streams/core.js'
+import { commandEntry } from '../src/raft/state/entry.js'
 import type { NetworkEvent } from '../streams/index.js'
 import { type Address, type Credentials, tcpNetwork } from '../streams/node.js'
 import { logIndex, messageSeq, term } from '../src/raft/ids.js'

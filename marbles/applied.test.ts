@@ -12,7 +12,7 @@ import { applied as appliedSink, type AppliedOptions, type Result } from '../str
 import type { Applied, ApplyMsg, StateMachine } from '../streams/stateMachine/stateMachine.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
 import type { Snapshot } from '../streams/storage/storage.js'
-import { inVirtualTime, marblesWith } from '../streams/testing.js'
+import { inVirtualTime, marblesWith } from '../streams/testing/marbles.js'
 import { apply, restore } from './effects.js'
 import { newServer } from './servers.js'
 

@@ -4,7 +4,7 @@ import { concat, defer, EMPTY, ignoreElements, Observable, of, Subject, takeUnti
 import type { Persist, Send } from '../src/raft/effect.js'
 import { groupCommit } from '../streams/storage/groupCommit.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
-import { inVirtualTime } from '../streams/testing.js'
+import { inVirtualTime } from '../streams/testing/marbles.js'
 import { persist, send } from './effects.js'
 
 const maxWaitingSends = 9

@@ -14,7 +14,6 @@ export { ChangesError } from './server/changes/changesError.js'
 export type { NewLeader } from './sinks/leadershipTransfer.js'
 export type { IoTsCodec } from './wire/checkedJson.js'
 
-export { ofTag } from './loop/ofTag.js'
 export { raft, type RaftSinks } from './loop/raft.js'
 export { run, type RunOptions } from './loop/run.js'
 export { type Sink, sinkOf } from './loop/sink.js'

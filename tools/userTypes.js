@@ -111,7 +111,7 @@ const unnamed = [
 const isUnnamed = ({ text }) => unnamed.some((file) => new RegExp(`/${file}['"]`).test(text))
 
 /** The names of the key/value client. A program imports them without the namespace `kv`. */
-const ofClient = ['createClient', 'namespace', 'op', 'when', 'valuesOf', 'fetchTransport', 'Holding', 'ClientError', 'WatchError']
+const ofClient = ['createClient', 'namespace', 'op', 'when', 'valuesOf', 'fetchTransport', 'ClientError', 'WatchError']
 
 /** The errors of a file that imports only the client, and exports each of its uses, and each member of a result. */
 const errorsOfClient = (all, exporting) => {

@@ -1,4 +1,5 @@
-import { defaultLimits, type KvLimits, unlimited } from '../../src/products/kv/index.js'
+import type { KvLimits } from '../../src/products/kv/index.js'
+import { defaultLimits, unlimited } from '../../src/products/kv/limits.js'
 import { defaultSnapshots, type SnapshotOptions } from '../../streams/sinks/snapshotPolicy.js'
 import { size } from '../view/format.js'
 import type { Memory } from './memory.js'

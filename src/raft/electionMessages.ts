@@ -15,7 +15,6 @@ import { reply, request } from './envelope.js'
  *   _tag: 'RequestVote', from: nodeId('n2'), to: nodeId('n1'), seq: messageSeq(1),
  *   term: term(1), candidateId: nodeId('n2'), lastLogIndex: logIndex(0), lastLogTerm: term(0), transfer: false,
  * }
- * printMessage(request) // 'n2→n1 RequestVote T1 last 0/0'
  */
 export const RequestVote = t.readonly(
   t.type({
@@ -40,7 +39,6 @@ export interface RequestVote extends t.TypeOf<typeof RequestVote> {}
  * const reply: RequestVoteReply = {
  *   _tag: 'RequestVoteReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1), voteGranted: true,
  * }
- * printMessage(reply) // 'n1→n2 granted T1'
  */
 export const RequestVoteReply = t.readonly(
   t.type({
@@ -63,7 +61,6 @@ export interface RequestVoteReply extends t.TypeOf<typeof RequestVoteReply> {}
  *   _tag: 'PreVote', from: nodeId('n2'), to: nodeId('n1'), seq: messageSeq(1),
  *   term: term(1), candidateId: nodeId('n2'), lastLogIndex: logIndex(0), lastLogTerm: term(0),
  * }
- * printMessage(question) // 'n2→n1 PreVote T1 last 0/0'
  */
 export const PreVote = t.readonly(
   t.type({
@@ -86,7 +83,6 @@ export interface PreVote extends t.TypeOf<typeof PreVote> {}
  * const answer: PreVoteReply = {
  *   _tag: 'PreVoteReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1), voteGranted: true,
  * }
- * printMessage(answer) // 'n1→n2 would grant T1'
  */
 export const PreVoteReply = t.readonly(
   t.type({
@@ -108,7 +104,6 @@ export interface PreVoteReply extends t.TypeOf<typeof PreVoteReply> {}
  * const timeoutNow: TimeoutNow = {
  *   _tag: 'TimeoutNow', from: nodeId('n1'), to: nodeId('n2'), seq: messageSeq(1), term: term(1), leaderId: nodeId('n1'),
  * }
- * printMessage(timeoutNow) // 'n1→n2 TimeoutNow T1'
  */
 export const TimeoutNow = t.readonly(t.type({ _tag: t.literal('TimeoutNow'), ...request, term: Term, leaderId: NodeId }), 'TimeoutNow')
 /** A message that `TimeoutNow` has checked. */

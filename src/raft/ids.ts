@@ -11,13 +11,7 @@ const natural = (n: number): boolean => Number.isSafeInteger(n) && n >= 0
 export interface TermBrand {
   readonly Term: unique symbol
 }
-/**
- * Wire and disk hold a term in 48 bits. That is enough for a new term every millisecond for nine thousand years.
- *
- * @example
- * Term.is(maxTerm) // true
- * Term.is(maxTerm + 1) // false
- */
+/** Wire and disk hold a term in 48 bits. That is enough for a new term every millisecond for nine thousand years. */
 export const maxTerm = 2 ** 48 - 1
 /** The most terms that a message may be ahead. Its receiver would have been away for a million elections at least. */
 export const maxTermLead = 2 ** 32

@@ -65,13 +65,7 @@ const installsInDoubt = ({ isInDoubt, log, snapshots: { receiving } }: Server, a
   log.termAt(receiving.base.index) === receiving.base.term &&
   after.log.lastIndex === log.lastIndex
 
-/**
- * The properties that hold after every step, each with its name.
- *
- * @example
- * const brokenBy = (before: Server, after: Server): ReadonlyArray<string> =>
- *   invariants.filter(({ holds }) => !holds(before, after)).map(({ name }) => name)
- */
+/** The properties that hold after every step, each with its name. */
 export const invariants: ReadonlyArray<Invariant> = [
   { name: 'currentTerm never decreases (§5.1)', reads: ['currentTerm'], holds: (a, b) => a.currentTerm <= b.currentTerm },
   {

@@ -29,12 +29,7 @@ export type MembershipRefusal =
   | { readonly _tag: 'Overloaded'; readonly limit: LimitName }
   | InvalidChange
 
-/**
- * A refusal as a sentence that says what to do.
- *
- * @example
- * membershipSentence({ _tag: 'NotLeader', leader: nodeId('n2') }) // 'Not the leader: ask n2 to change the members.'
- */
+/** A refusal as a sentence that says what to do. */
 export const membershipSentence = (refusal: MembershipRefusal): string => {
   switch (refusal._tag) {
     case 'NotLeader':

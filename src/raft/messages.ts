@@ -30,7 +30,6 @@ export { ReadIndex, ReadIndexReply } from './readMessages.js'
  *   _tag: 'AppendEntries', from: nodeId('n1'), to: nodeId('n2'), seq: messageSeq(1), term: term(1), leaderId: nodeId('n1'),
  *   prevLogIndex: logIndex(0), prevLogTerm: term(0), entries: [], leaderCommit: logIndex(0),
  * }
- * printMessage(heartbeat) // 'n1→n2 AppendEntries T1 prev 0/0 commit 0'
  */
 export const AppendEntries = t.readonly(
   t.type({
@@ -72,7 +71,6 @@ export interface Conflict extends t.TypeOf<typeof Conflict> {}
  *   _tag: 'AppendEntriesReply', from: nodeId('n2'), to: nodeId('n1'), re: messageSeq(1), term: term(1),
  *   success: false, matchIndex: logIndex(0), conflict: { term: null, index: logIndex(4) },
  * }
- * printMessage(refusal) // 'n2→n1 refused T1 conflict 4/-'
  */
 export const AppendEntriesReply = t.readonly(
   t.type({
@@ -129,7 +127,6 @@ export interface InstallSnapshot extends t.TypeOf<typeof InstallSnapshot> {}
  *   _tag: 'InstallSnapshotReply', from: nodeId('n2'), to: nodeId('n1'), re: messageSeq(1),
  *   term: term(1), offset: 3, matchIndex: logIndex(9),
  * }
- * printMessage(installed) // 'n2→n1 installed T1 match 9'
  */
 export const InstallSnapshotReply = t.readonly(
   t.type({

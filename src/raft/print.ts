@@ -13,24 +13,13 @@ import type { Step } from './step.js'
 
 /** Prints each thing as one line, the same in traces, transcripts, failures and docs. */
 
-/**
- * `n1 Follower  T3 vote n2 commit 0 log [1 1 2]` — the log by the terms of its entries.
- *
- * @example
- * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) })
- * printServer(restart(nodeId('n1'), defaultSettings, fresh(log))) // 'n1 Follower  T0 vote - commit 0 log []'
- */
+/** `n1 Follower  T3 vote n2 commit 0 log [1 1 2]` — the log by the terms of its entries. */
 export const printServer = ({ id, role, currentTerm, votedFor, commitIndex, log, writeProgress }: Server): string => {
   const lag = writeProgress.index < log.lastIndex ? ` durable ${writeProgress.index}` : ''
   return `${id} ${printRole(role).padEnd(9)} T${currentTerm} vote ${votedFor ?? '-'} commit ${commitIndex} log ${printBase(log.base)}${printTerms([...log])}${lag}`
 }
 
-/**
- * A role in one word.
- *
- * @example
- * printRole(new Follower(null)) // 'Follower'
- */
+/** A role in one word. */
 export const printRole = (role: Role): string => role._tag
 
 /** The last entry in a snapshot, as index/term. */
@@ -41,14 +30,7 @@ const printTerms = (entries: ReadonlyArray<Entry>): string => {
   return `[${entries.length > shown.length ? '… ' : ''}${shown.join(' ')}]`
 }
 
-/**
- * `n2→n3 RequestVote T1 last 0/0` — positions as index/term.
- *
- * @example
- * printMessage({
- *   _tag: 'RequestVoteReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1), voteGranted: false,
- * }) // 'n1→n2 denied T1'
- */
+/** `n2→n3 RequestVote T1 last 0/0` — positions as index/term. */
 export const printMessage = (m: Message): string => {
   const head = `${m.from}→${m.to}`
   switch (m._tag) {
@@ -90,12 +72,7 @@ export const printMessage = (m: Message): string => {
   }
 }
 
-/**
- * A configuration in a few words: its voters, and its learners after a +.
- *
- * @example
- * printConfiguration({ ...votersOnly([nodeId('n1'), nodeId('n2')]), learners: [{ id: nodeId('n3'), incarnation: null }] }) // 'n1 n2 +n3'
- */
+/** A configuration in a few words: its voters, and its learners after a +. */
 export const printConfiguration = (c: Configuration): string =>
   c._tag === 'Joint'
     ? `${printConfiguration(c.old)} → ${printConfiguration(c.new)}`
@@ -107,14 +84,7 @@ const printChange = ({ add = [], promote = [], demote = [], remove = [], move = 
     .map(([verb, ids]) => `${verb} ${ids.join(' ')}`)
     .join(', ')
 
-/**
- * A write in a few words.
- *
- * @example
- * const hardState = { currentTerm: term(1), votedFor: nodeId('n1') }
- * printWrite({ snapshot: null, hardState, truncateFrom: null, firstIndex: logIndex(1), entries: [], commitIndex: logIndex(0) })
- * // 'T1 vote n1'
- */
+/** A write in a few words. */
 export const printWrite = ({ snapshot, hardState, truncateFrom, firstIndex, entries }: Write): string =>
   [
     ...(snapshot === null ? [] : [`log after snapshot ${snapshot.ref} of ${snapshot.base.index}/${snapshot.base.term}`]),
@@ -123,12 +93,7 @@ export const printWrite = ({ snapshot, hardState, truncateFrom, firstIndex, entr
     ...(entries.length === 0 ? [] : [`entries ${firstIndex}… ${printTerms(entries)}`]),
   ].join(', ')
 
-/**
- * An effect in a few words.
- *
- * @example
- * printEffect({ _tag: 'ArmHeartbeat', generation: 1 }) // 'ArmHeartbeat 1'
- */
+/** An effect in a few words. */
 export const printEffect = (effect: Effect): string => {
   switch (effect._tag) {
     case 'Persist':
@@ -191,12 +156,7 @@ const printRefusal = (refusal: Refusal | TransferRefusal): string => {
   }
 }
 
-/**
- * An event in a few words.
- *
- * @example
- * printEvent({ _tag: 'Persisted', seq: writeSeq(3) }) // '> Persisted #3'
- */
+/** An event in a few words. */
 export const printEvent = (event: RaftEvent): string => {
   switch (event._tag) {
     case 'Received':
@@ -243,11 +203,6 @@ export const printEvent = (event: RaftEvent): string => {
   }
 }
 
-/**
- * A whole step: the event, its effects in order, and the new state.
- *
- * @example
- * const printed = (server: Server, event: RaftEvent, at: number): string => printStep(event, step(server, event, at))
- */
+/** A whole step: the event, its effects in order, and the new state. */
 export const printStep = (event: RaftEvent, { server, effects }: Step): string =>
   [printEvent(event), ...effects.map((effect) => `  ${printEffect(effect)}`), `  ${printServer(server)}`].join('\n')

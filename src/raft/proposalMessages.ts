@@ -14,7 +14,6 @@ import { Commands, Count } from './messageFields.js'
  *   _tag: 'Propose', from: nodeId('n2'), to: nodeId('n1'), seq: messageSeq(1), term: term(1),
  *   heard: messageSeq(7), commands: [Uint8Array.of(1), Uint8Array.of(2)],
  * }
- * printMessage(proposals) // 'n2→n1 Propose T1 ×2'
  */
 export const Propose = t.readonly(
   t.type({ _tag: t.literal('Propose'), ...request, term: Term, heard: MessageSeq, commands: Commands }),
@@ -52,7 +51,6 @@ export type LeaderRefusal = t.TypeOf<typeof LeaderRefusal>
  *   _tag: 'ProposeReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1),
  *   firstIndex: logIndex(9), count: 2, refusal: null,
  * }
- * printMessage(taken) // 'n1→n2 took T1 ×2 from 9'
  */
 export const ProposeReply = t.readonly(
   t.type({

@@ -10,7 +10,6 @@ import { LogIndex, Term } from './ids.js'
  *
  * @example
  * const question: ReadIndex = { _tag: 'ReadIndex', from: nodeId('n2'), to: nodeId('n1'), seq: messageSeq(1), term: term(1) }
- * printMessage(question) // 'n2→n1 ReadIndex T1'
  */
 export const ReadIndex = t.readonly(t.type({ _tag: t.literal('ReadIndex'), ...request, term: Term }), 'ReadIndex')
 /** A message that `ReadIndex` has checked. */
@@ -23,7 +22,6 @@ export interface ReadIndex extends t.TypeOf<typeof ReadIndex> {}
  * const answer: ReadIndexReply = {
  *   _tag: 'ReadIndexReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1), index: logIndex(9),
  * }
- * printMessage(answer) // 'n1→n2 readable T1 from 9'
  */
 export const ReadIndexReply = t.readonly(
   t.type({

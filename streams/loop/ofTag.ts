@@ -5,9 +5,6 @@ import { filter, type OperatorFunction } from 'rxjs'
  *
  *   effects  --a--s--m--a--     a: ArmElectionTimer, s: Send, m: ArmHeartbeat
  *   ofTag    --a--------a--     'ArmElectionTimer'
- *
- * @example
- * const won$ = server.inspect$.pipe(mergeMap(({ effects }) => effects), ofTag('ArmHeartbeat'))
  */
 export const ofTag = <T extends { readonly _tag: string }, Tag extends T['_tag']>(
   ...tags: ReadonlyArray<Tag>

@@ -98,12 +98,7 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
   readonly warn?: (message: string) => void
 }
 
-/**
- * The defaults of `SnapshotOptions`.
- *
- * @example
- * console.log(defaultSnapshots.everyEntries) // 100,000
- */
+/** The defaults of `SnapshotOptions`. */
 export const defaultSnapshots = { everyEntries: 100_000, everyBytes: 64 << 20 }
 
 /** True if the program says when snapshots are taken. */

@@ -56,11 +56,6 @@ export const discard = (server: HandServer, { refs }: DiscardSnapshots): void =>
   server.snapshotWork = server.snapshotWork.filter(({ ref }) => !refs.includes(ref))
 }
 
-/**
- * The last index that a state machine must answer.
- *
- * @example
- * lastIndexOf({ _tag: 'Apply', firstIndex: logIndex(4), entries: [noopEntry(term(2)), noopEntry(term(2))] }) // 5
- */
+/** The last index that a state machine must answer. */
 export const lastIndexOf = (effect: Apply | Restore): LogIndex =>
   effect._tag === 'Restore' ? effect.base.index : logIndex(effect.firstIndex + effect.entries.length - 1)

@@ -11,9 +11,6 @@ export interface MarbleHelpers extends RunHelpers {
 /**
  * Runs a marble test at once. If the two sides differ, it throws an `Error` that shows both as rows of marbles. It
  * compares values as text, so two values of the same shape are equal. `run` must not be async.
- *
- * @example
- * inVirtualTime(({ scheduler, expectObservable }) => expectObservable(timer(3, scheduler)).toBe('---(a|)', { a: 0 }))
  */
 export const inVirtualTime = (run: (helpers: MarbleHelpers) => void): void => {
   const scheduler = new TestScheduler((actual: Frames, expected: Frames) => {
@@ -25,23 +22,7 @@ export const inVirtualTime = (run: (helpers: MarbleHelpers) => void): void => {
   scheduler.run((helpers) => synchronous('run', run)({ ...helpers, scheduler }))
 }
 
-/**
- * Marble tests for any test runner: give it the `it` or `test` of jest, vitest, mocha or `node:test`.
- *
- * @example
- * import { it } from '@jest/globals'
- * import { electionTimer } from 'rxraft/sinks'
- *
- * const marbles = marblesWith(it)
- *
- * marbles('each arming forgets the former', ({ hot, scheduler, expectObservable }) => {
- *   const arm = '     --a--a--------'
- *   const timedOut = '----------t---'
- *   const timer = electionTimer({ timeoutMs: { min: 5, max: 9 }, random: () => 0, scheduler })
- *   const arm$ = hot<Effect>(arm, { a: { _tag: 'ArmElectionTimer', generation: 1 } })
- *   expectObservable(timer(arm$, NEVER)).toBe(timedOut, { t: { _tag: 'ElectionTimedOut', generation: 1 } })
- * })
- */
+/** Marble tests for any test runner: give it the `it` or `test` of jest, vitest, mocha or `node:test`. */
 export const marblesWith =
   (it: (title: string, test: () => void) => unknown) =>
   (title: string, run: (helpers: MarbleHelpers) => void): void =>

@@ -75,14 +75,7 @@ const match = (a: Log, b: Log): boolean => {
 const holdsOf = (disk: Recovered, index: LogIndex, entry: Entry): boolean =>
   index <= disk.log.base.index || isSame(disk.log.at(index), entry)
 
-/**
- * The properties of a cluster, each checked in full after every move: the slow twins of `allChecks`.
- *
- * @example
- * const cluster = new ClusterByHand({ size: 3 })
- * const seen = { leaders: new Map(), committed: new Map() }
- * clusterProperties.every(({ holds }) => holds(cluster.ids.map((id) => cluster.at(id)), seen)) // true
- */
+/** The properties of a cluster, each checked in full after every move: the slow twins of `allChecks`. */
 export const clusterProperties: ReadonlyArray<ClusterProperty> = [
   {
     name: 'Election Safety: at most one leader can be elected in a given term (§5.2)',

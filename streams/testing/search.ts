@@ -65,13 +65,7 @@ export const search = (options: SearchOptions = {}): SearchResult => {
 /** Time stands still in the search: no server has heard its leader lately, so each may vote for another (§4.2.3). */
 const timeless: Partial<Settings> = { electionTimeoutMs: { min: 0, max: 0 } }
 
-/**
- * The same search as a generator: it yields its progress from time to time, so that a caller may stop.
- *
- * @example
- * const progress: ReadonlyArray<SearchProgress> = [...searching({ servers: 2, entries: 0 })]
- * for (const { states, frontier } of progress) console.log(`${states} states; ${frontier} are not looked at yet`)
- */
+/** The same search as a generator: it yields its progress from time to time, so that a caller may stop. */
 export function* searching(options: SearchOptions = {}): Generator<SearchProgress, SearchResult, undefined> {
   checkNames(options, [...namesIn(defaultBounds), 'settings', 'step', 'symmetry', 'longTurns'])
   const { settings = {}, step = checkedStep, symmetry = true, longTurns = false, ...given } = options

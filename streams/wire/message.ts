@@ -118,12 +118,6 @@ export const writeMessage = (message: Message, target: Uint8Array, offset: numbe
  * reads it at the other end. Both ends need one version of the layout; `tcpNetwork` compares versions in its greeting.
  *
  * Throws a `RangeError` if a term exceeds `maxTerm`.
- *
- * @example
- * import { either } from 'fp-ts'
- * import { Message } from 'rxraft/core'
- *
- * const isSame = (message: Message) => either.map(Message.is)(decodeMessage(encodeMessage(message))) // right(true)
  */
 export const encodeMessage = (message: Message): Uint8Array => {
   const bytes = new Uint8Array(messageByteLength(message))

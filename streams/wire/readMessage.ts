@@ -12,13 +12,6 @@ import { baseIn } from './snapshotBase.js'
  * nothing for a count that the bytes cannot hold.
  *
  * Commands of entries are views of `bytes`. So do not change the bytes afterwards.
- *
- * @example
- * decodeMessage(encodeMessage(message)) // right(message)
- * decodeMessage(Uint8Array.of(9)) // left('1 bytes end in the middle of a message')
- *
- * @example
- * decodeMessage(Uint8Array.of(99)) // left('…'): no message begins so
  */
 export const decodeMessage = (bytes: Uint8Array): either.Either<string, unknown> => {
   const reader = new WireReader(bytes)

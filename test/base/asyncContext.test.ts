@@ -1,9 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { finalize, firstValueFrom, from, lastValueFrom, map, noop, type Observable, range, take, tap, timer } from 'rxjs'
-import { createRaft, leaderAmong, memoryNetwork, memoryStorage, type Network, realClock, scanMachine, type Storage, utf8 } from 'rxraft'
+import { createRaft, leaderAmong, memoryNetwork, memoryStorage, type Network, scanMachine, type Storage, utf8 } from 'rxraft'
 import { createStore, slice, table } from 'rxraft/store'
 import { presentContext, within } from '../../streams/base/asyncContext.js'
+import { realClock } from '../../streams/base/time/clock.js'
 
 const tenant = new AsyncLocalStorage<string>()
 const ids = ['n1', 'n2', 'n3']

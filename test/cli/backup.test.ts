@@ -3,17 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readFile, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  anonymous,
-  applyAll,
-  digest,
-  emptyStore,
-  encodeRequest,
-  encodeSnapshot,
-  endHistory,
-  key,
-  snapshotPieces,
-} from '../../src/products/kv/index.js'
+import { anonymous, emptyStore, encodeRequest, key } from '../../src/products/kv/index.js'
+import { applyAll } from '../../src/products/kv/apply.js'
+import { digest, encodeSnapshot, snapshotPieces } from '../../src/products/kv/snapshot.js'
+import { endHistory } from '../../src/products/kv/histories.js'
 import { piecesOf } from '../../cli/client/backupFile.js'
 import { Scratch } from '../../cli/client/scratch.js'
 import { backup } from '../../cli/commands/backup.js'

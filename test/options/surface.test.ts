@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { types } from 'node:util'
-import { isObservable, lastValueFrom, NEVER } from 'rxjs'
-import { createHost, createRaft, memoryNetwork, memoryStorage, realClock, scanMachine } from '../../streams/index.js'
-import { createClient, createKvServer, createShardedServer, kv, memoryTransport, utf8, valuesOf } from '../../streams/kv.js'
+import { isObservable, lastValueFrom } from 'rxjs'
+import { createHost, createRaft, memoryNetwork, memoryStorage, scanMachine } from '../../streams/index.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { createClient, createKvServer, createShardedServer, memoryTransport, utf8, valuesOf } from '../../streams/kv.js'
 import { directoryDisk, directorySink, httpUsers, openArchive, openRaft, openStore } from '../../streams/node.js'
 import { reads } from '../../streams/sinks.js'
 import { connectStore, createStore, query, queryFor, remoteQueries, table } from '../../streams/store.js'
@@ -88,11 +89,8 @@ const argumentsOf: Readonly<Record<string, ReadonlyArray<unknown>>> = {
   'createRaft().read$': [nothing],
   scanMachine: [nothing, 0],
   restart: ['n1', {}, {}],
-  'kv.decodeSnapshot': [kv.encodeSnapshot(kv.emptyStore())],
-  'kv.snapshotReading': [kv.encodeSnapshot(kv.emptyStore())],
   'createShardedServer().join': ['n2'],
   'createShardedServer().move': [{ group: 1, to: 'n2' }],
-  watchStore: [NEVER, realClock],
   'openStore().query$': [anyQuery],
   'openStore().query': [anyQuery],
   'openStore().singleton': ['job', nothing],

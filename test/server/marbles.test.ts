@@ -4,7 +4,8 @@ import { logIndex, term } from '../../src/raft/ids.js'
 import { commandEntry } from '../../src/raft/state/entry.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
-import { inVirtualTime, type MarbleHelpers, marblesWith } from '../../streams/testing.js'
+import type { MarbleHelpers } from '../../streams/testing.js'
+import { inVirtualTime, marblesWith } from '../../streams/testing/marbles.js'
 
 const complaint = (run: (helpers: MarbleHelpers) => void): string => {
   try {

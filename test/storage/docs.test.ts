@@ -5,7 +5,7 @@ import { lastValueFrom } from 'rxjs'
 import type { StorageError } from '../../streams/storage/storage.js'
 import { createServer, prepare } from './example.js'
 import { temporaryDirectory } from './support.js'
-import { iterate } from '../../streams/index.js'
+import { iterate } from '../../streams/base/rx/iterable.js'
 import { commandsOf } from '../given.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')

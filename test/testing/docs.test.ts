@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import * as testing from '../../streams/testing.js'
+import { allChecks } from '../../streams/testing/checkers/all.js'
 import { faultNames } from '../../streams/testing/simulate/faults/index.js'
 import { run } from './example.js'
 import { text } from './linearizability/linearizabilityExample.js'
@@ -21,7 +22,7 @@ it('and it runs: nothing is wrong with it', () => {
 
 it('the page names every fault and every checker', () => {
   expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
-  const names = testing.allChecks.map((check) => Object.entries(testing).find(([, value]) => value === check)?.[0] ?? '')
+  const names = allChecks.map((check) => Object.entries(testing).find(([, value]) => value === check)?.[0] ?? '')
   expect(names.filter((name) => name === '' || !page.includes(`\`${name}\``))).toEqual([])
 })
 

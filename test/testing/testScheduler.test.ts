@@ -1,11 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import { mergeMap } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import { endTimeSlice } from '../../streams/base/time/clock.js'
-import { createRaft, defaultClock, json, memoryNetwork, memoryStorage, realClock } from '../../streams/index.js'
+import { endTimeSlice, realClock } from '../../streams/base/time/clock.js'
+import { createRaft, json, memoryNetwork, memoryStorage } from '../../streams/index.js'
+import { defaultClock } from '../../streams/server/options/options.js'
+import { inVirtualTime } from '../../streams/testing/marbles.js'
 import { createClient, createKvServer, memoryTransport } from '../../streams/kv.js'
 import { createStore } from '../../streams/store.js'
-import { inVirtualTime, marbles, transcript } from '../../streams/testing.js'
+import { marbles, transcript } from '../../streams/testing.js'
 import { counter } from '../products/store/cluster.js'
 
 const ids = ['n1', 'n2', 'n3']

@@ -59,15 +59,7 @@ export const apply = (store: KvStore, index: number, command: Uint8Array): KvApp
   return { store: next, ...applied[0]! }
 }
 
-/**
- * Like `apply` for each entry in turn, without the stores in between.
- *
- * @example
- * const value = Uint8Array.of(1)
- * const put = (k: string) => encodeRequest({ caller: anonymous, command: { _tag: 'Put', key: key(k), value, prevKv: false } })
- * const { store, applied } = applyAll(emptyStore(), [{ index: 1, command: put('a') }, { index: 3, command: put('b') }])
- * applied.map(({ result }) => result._tag) // ['Written', 'Written']; store.revision is 3, store.appliedIndex is 3
- */
+/** Like `apply` for each entry in turn, without the stores in between. */
 export const applyAll = (store: KvStore, entries: ReadonlyArray<CommandEntry>): Applied => {
   const { store: next, applied } = atOnce(applying(store, entries))
   const eventsOf = (edits: ReadonlyArray<Edit>): ReadonlyArray<KeyChange> =>

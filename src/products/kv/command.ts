@@ -220,12 +220,6 @@ export const isOnClock = (command: KvCommand): command is OnClock => command._ta
 /** True for a read of a single key or range. It needs no log: a server answers it from its store. */
 export const isQuery = (command: KvCommand): command is Get | Range => command._tag === 'Get' || command._tag === 'Range'
 
-/**
- * True if a command only reads. The store does not remember its answer, because a retry can read again.
- *
- * @example
- * isRead({ _tag: 'Get', key: key('a'), revision: null }) // true
- * isRead({ _tag: 'Register' }) // false
- */
+/** True if a command only reads. The store does not remember its answer, because a retry can read again. */
 export const isRead = (command: KvCommand): boolean =>
   isQuery(command) || command._tag === 'ShowLease' || (command._tag === 'Txn' && [...command.success, ...command.failure].every(isRead))

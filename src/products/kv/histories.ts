@@ -50,11 +50,6 @@ export const beginHistory = (
  *
  * With `wallMs`, the time of the restore, the revision comes from the clock. So fencing tokens also rise at a second
  * restore of one backup. Each later second gives a higher `appliedIndex`, so one index still names one store.
- *
- * @example
- * import { either } from 'fp-ts'
- *
- * const restored = either.map(endHistory)(decodeSnapshot(encodeSnapshot(kvServer.store())))
  */
 export const endHistory = (store: KvStore, shard: Shard = allKeys, wallMs = 0): KvStore => {
   const seconds = Math.floor(clockCount(wallMs) / countsPerSecond)

@@ -55,12 +55,7 @@ export interface LeaseState {
   readonly keys: ReadonlyArray<Key>
 }
 
-/**
- * A lease and its keys, or left if there is none.
- *
- * @example
- * leaseOf(emptyStore(), leaseId('694d77aa9e38260f')) // either.left({ _tag: 'LeaseNotFound', id: '694d77aa9e38260f' })
- */
+/** A lease and its keys, or left if there is none. */
 export const leaseOf = (store: KvStore, id: LeaseId): either.Either<LeaseNotFound, LeaseState> => {
   const lease = store.leases.leases.get(id)
   return lease === undefined

@@ -37,20 +37,10 @@ export interface KvLimits extends ClientLimits {
 
 const MiB = 1 << 20
 
-/**
- * For a limit that never applies.
- *
- * @example
- * const command: SetLimits = { _tag: 'SetLimits', limits: { maxHistoryRevisions: unlimited } }
- */
+/** For a limit that never applies. */
 export const unlimited = Number.MAX_SAFE_INTEGER - 1
 
-/**
- * The limits that `emptyStore` takes by default.
- *
- * @example
- * emptyStore({ maxHistoryRevisions: 2 * defaultLimits.maxHistoryRevisions })
- */
+/** The limits that `emptyStore` takes by default. */
 export const defaultLimits: KvLimits = {
   maxKeyBytes: 4096,
   maxValueBytes: MiB,

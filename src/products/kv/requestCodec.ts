@@ -46,14 +46,7 @@ export const encodeRequest = ({ history, user, anyKey, caller, command }: KvRequ
   return writer.take()
 }
 
-/**
- * The request in these bytes, or what is wrong with them. It never throws.
- *
- * @example
- * const bytes = encodeRequest({ caller: anonymous, command: { _tag: 'Register' } })
- * decodeRequest(bytes) // either.right({ caller: { _tag: 'Anonymous' }, command: { _tag: 'Register' } })
- * decodeRequest(Uint8Array.of()) // either.left({ _tag: 'BadBytes', at: 0, reason: 'the bytes end too early' })
- */
+/** The request in these bytes, or what is wrong with them. It never throws. */
 export const decodeRequest = (bytes: Uint8Array): either.Either<BadBytes, KvRequest> =>
   either.map(({ commandBytes: _, ...request }: Opened): KvRequest => request)(openRequest(bytes))
 

@@ -138,21 +138,10 @@ const answers: Readonly<Record<KvAnswer['_tag'], true>> = {
   LimitsSet: true,
 }
 
-/**
- * True if a command was executed. A `Conflict` is an answer too: the comparison was made.
- *
- * @example
- * isAnswer({ _tag: 'Conflict', revision: revision(2), kv: null }) // true
- * isAnswer({ _tag: 'KeyEmpty' }) // false
- */
+/** True if a command was executed. A `Conflict` is an answer too: the comparison was made. */
 export const isAnswer = (result: KvResult): result is KvAnswer => result._tag in answers
 
-/**
- * A refusal as a sentence that says what to do.
- *
- * @example
- * refusalMessage({ _tag: 'KeyTooLong', maxKeyBytes: 4_096 }) // 'A key has at most 4096 bytes: shorten it.'
- */
+/** A refusal as a sentence that says what to do. */
 export const refusalMessage = (refusal: KvRefusal): string => {
   switch (refusal._tag) {
     case 'Malformed':

@@ -75,24 +75,14 @@ export const resultCodec = tagged<KvResult>('result', {
   AuthRefused: [51, { reason: authRefusalCodec }],
 })
 
-/**
- * Encodes a result. Snapshots keep remembered answers in this form, and servers pass results to each other in it.
- *
- * @example
- * encodeResult({ _tag: 'KeyTooLong', maxKeyBytes: 100 }) // 36 100
- */
+/** Encodes a result. Snapshots keep remembered answers in this form, and servers pass results to each other in it. */
 export const encodeResult = (result: KvResult): Uint8Array => {
   const writer = new Writer()
   resultCodec.write(writer, result)
   return writer.take()
 }
 
-/**
- * The result in these bytes, or what is wrong with them. It never throws.
- *
- * @example
- * decodeResult(Uint8Array.of(36, 100)) // either.right({ _tag: 'KeyTooLong', maxKeyBytes: 100 })
- */
+/** The result in these bytes, or what is wrong with them. It never throws. */
 export const decodeResult = (bytes: Uint8Array): either.Either<BadBytes, KvResult> => {
   const reader = new KvReader(bytes)
   return reader.done(resultCodec.read(reader))

@@ -61,13 +61,7 @@ export type SnapshotError =
   | { readonly _tag: 'UnknownSnapshotVersion'; readonly version: number }
   | { readonly _tag: 'DamagedSnapshot'; readonly reason: string }
 
-/**
- * A snapshot error as a sentence that says what to do.
- *
- * @example
- * snapshotErrorMessage({ _tag: 'DamagedSnapshot', reason: 'it ends too early' })
- * // 'The snapshot is damaged: it ends too early. Take it from another server.'
- */
+/** A snapshot error as a sentence that says what to do. */
 export const snapshotErrorMessage = (error: SnapshotError): string => {
   switch (error._tag) {
     case 'NoSnapshot':
@@ -97,10 +91,6 @@ export const encodeSnapshot = (store: KvStore): Uint8Array => {
 /**
  * The same bytes in pieces of up to 256 records or some 64 KiB. A store never changes, so you may wait as long as you
  * like between two pieces.
- *
- * @example
- * let bytes = 0
- * for (const piece of snapshotPieces(kvServer.store())) bytes += piece.length
  */
 export function* snapshotPieces(store: KvStore): Generator<Uint8Array, void> {
   const end = new Writer()
@@ -111,9 +101,6 @@ export function* snapshotPieces(store: KvStore): Generator<Uint8Array, void> {
 /**
  * A number for comparing the whole states, with sessions, of servers that have applied the same entries. It is the
  * CRC-32 of the snapshot.
- *
- * @example
- * digest(emptyStore()) === digest(emptyStore()) // true
  */
 export const digest = (store: KvStore): number => atOnce(checkedBody(store))
 
@@ -121,10 +108,6 @@ export const digest = (store: KvStore): number => atOnce(checkedBody(store))
  * The store in a snapshot. It never throws, and reports damaged bytes as a value.
  *
  * @param limits those that differ from `defaultLimits`, for a snapshot without limits: the log had set none
- *
- * @example
- * decodeSnapshot(encodeSnapshot(emptyStore())) // either.right: a store equal to that one
- * decodeSnapshot(Uint8Array.of(1)) // either.left({ _tag: 'NoSnapshot' })
  */
 export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}): either.Either<SnapshotError, KvStore> =>
   atOnce(snapshotReading(bytes, limits))
@@ -132,12 +115,6 @@ export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}
 /**
  * `decodeSnapshot` in time slices of some hundred records. Other work can run between two time slices. The last one
  * returns the store.
- *
- * @example
- * const reading = snapshotReading(encodeSnapshot(emptyStore()))
- * let step = reading.next()
- * while (step.done !== true) step = reading.next() // other work can come between two calls
- * const restored = step.value // either.right: a store equal to that one
  */
 export function* snapshotReading(
   bytes: Uint8Array,

@@ -40,12 +40,7 @@ export const keyOfBytes = (bytes: Uint8Array): Key => {
   return key(binary)
 }
 
-/**
- * The bytes of a key.
- *
- * @example
- * bytesOfKey(key('\u00c3\u00bc')) // 195 188: 'ü' in UTF-8
- */
+/** The bytes of a key. */
 export const bytesOfKey = (k: Key): Uint8Array => {
   const bytes = new Uint8Array(k.length)
   for (let i = 0; i < k.length; i++) bytes[i] = k.charCodeAt(i)
@@ -67,8 +62,7 @@ export interface KeyRange {
  * This key alone. The range ends at the same key with a zero byte after it, and no other key is in between.
  *
  * @example
- * contains(single(key('a')), key('a')) // true
- * contains(single(key('a')), key('ab')) // false
+ * single(key('a')) // has 'a', but not 'ab'
  */
 export const single = (k: Key): KeyRange => ({ start: k, end: key(k + '\0') })
 
@@ -84,8 +78,7 @@ export const withPrefix = (prefix: Key): KeyRange => ({ start: prefix, end: endO
  * The keys from `start` to the last one before `end`.
  *
  * @example
- * contains(between(key('a'), key('c')), key('b')) // true
- * contains(between(key('a'), key('c')), key('c')) // false
+ * between(key('a'), key('c')) // has 'b', but not 'c'
  */
 export const between = (start: Key, end: Key): KeyRange => ({ start, end })
 
@@ -93,7 +86,7 @@ export const between = (start: Key, end: Key): KeyRange => ({ start, end })
  * The keys from `start` to the end of the store.
  *
  * @example
- * contains(from(key('m')), key('z')) // true
+ * from(key('m')) // has 'm' and 'z'
  */
 export const from = (start: Key): KeyRange => ({ start, end: null })
 
@@ -105,12 +98,7 @@ export const from = (start: Key): KeyRange => ({ start, end: null })
  */
 export const everything: KeyRange = from(key(''))
 
-/**
- * True if a key is in a range.
- *
- * @example
- * contains(withPrefix(key('users/')), key('users/ada')) // true
- */
+/** True if a key is in a range. */
 export const contains = ({ start, end }: KeyRange, k: Key): boolean => start <= k && (end === null || k < end)
 
 /** True if a range can hold only one key. */

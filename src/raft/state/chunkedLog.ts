@@ -10,7 +10,6 @@ import { knowsHistories } from './version.js'
  * @example
  * const base: LogBase = { index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }
  * logFrom(base).lastIndex // 0
- * logFrom(base, [noopEntry(term(1))]).lastIndex // 1
  */
 export const logFrom = (base: LogBase, entries: ReadonlyArray<Entry> = []): Log =>
   new ChunkedLog(base, [], base.index, base.index, 0, 0, none, {
@@ -19,16 +18,7 @@ export const logFrom = (base: LogBase, entries: ReadonlyArray<Entry> = []): Log 
     former: null,
   }).append(entries)
 
-/**
- * The rest of `log` after a snapshot (Figure 13, 6 and 7): the entries after its last included one, or nothing.
- *
- * @example
- * const first = { index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }
- * const log = logFrom(first, [noopEntry(term(1)), noopEntry(term(1))])
- * const base: LogBase = { index: logIndex(1), term: term(1), configuration: log.configuration }
- * logAfter(log, { base, keepsSuffix: true }).lastIndex // 2
- * logAfter(log, { base, keepsSuffix: false }).lastIndex // 1
- */
+/** The rest of `log` after a snapshot (Figure 13, 6 and 7): the entries after its last included one, or nothing. */
 export const logAfter = (log: Log, { base, keepsSuffix }: { readonly base: LogBase; readonly keepsSuffix: boolean }): Log =>
   keepsSuffix ? log.compactTo(base.index) : logFrom(base)
 

@@ -52,7 +52,6 @@ export type Simple = t.TypeOf<typeof Simple>
  *
  * @example
  * const joint: Joint = { _tag: 'Joint', old: votersOnly([nodeId('n1')]), new: votersOnly([nodeId('n1'), nodeId('n2')]) }
- * voterSets(joint) // [['n1'], ['n1', 'n2']]
  */
 export const Joint = t.readonly(t.strict({ _tag: t.literal('Joint'), old: Simple, new: Simple }), 'Joint')
 /** Joint consensus, C-old,new: agreement needs a majority of both halves (§6). */
@@ -103,9 +102,6 @@ const halves = (c: Configuration): ReadonlyArray<Simple> => (c._tag === 'Simple'
 /**
  * The names of the voters: one list, or two lists while the configuration is joint. Agreement needs a majority of every
  * list.
- *
- * @example
- * voterSets(votersOnly([nodeId('n1'), nodeId('n2')])) // [['n1', 'n2']]
  */
 export const voterSets = (c: Configuration): ReadonlyArray<ReadonlyArray<NodeId>> => {
   let sets = knownVoterSets.get(c)
@@ -127,21 +123,13 @@ export const members = (c: Configuration): ReadonlyArray<NodeId> =>
 /** The same, with data directories and addresses. A name has one data directory in a configuration. */
 export const membersOf = (c: Configuration): ReadonlyArray<Member> => members(c).map((id) => memberOf(c, id)!)
 
-/**
- * The version of the cluster. In a joint configuration both halves decide, so the lower version counts.
- *
- * @example
- * versionOf({ ...votersOnly([nodeId('n1')]), version: 1 }) // 1
- */
+/** The version of the cluster. In a joint configuration both halves decide, so the lower version counts. */
 export const versionOf = (c: Configuration): ClusterVersion =>
   c._tag === 'Simple' ? c.version : clusterVersion([c.old.version, c.new.version])
 
 /**
  * The version of commands that every state machine of the cluster can apply: the option `stateMachineVersion` of its
  * servers.
- *
- * @example
- * stateMachineVersionOf(votersOnly([nodeId('n1')])) // 1
  */
 export const stateMachineVersionOf = (c: Configuration): number =>
   c._tag === 'Simple' ? (c.stateMachineVersion ?? 1) : Math.min(stateMachineVersionOf(c.old), stateMachineVersionOf(c.new))
@@ -163,13 +151,7 @@ export const memberOf = (c: Configuration, id: NodeId): Member | undefined => {
   return undefined
 }
 
-/**
- * The incarnation of `id`; null if it is not known, undefined if `id` is not a member.
- *
- * @example
- * incarnationOf(votersOnly([nodeId('n1')]), nodeId('n1')) // null: no leader has learned it yet
- * incarnationOf(votersOnly([nodeId('n1')]), nodeId('n2')) // undefined: no member
- */
+/** The incarnation of `id`; null if it is not known, undefined if `id` is not a member. */
 export const incarnationOf = (c: Configuration, id: NodeId): Incarnation | null | undefined => memberOf(c, id)?.incarnation
 
 /** True if the configuration means the server with this name and data directory. */
@@ -178,21 +160,11 @@ export const isNamed = (c: Configuration, id: NodeId, incarnation: Incarnation |
   return named === undefined || named === null || named === incarnation
 }
 
-/**
- * True if the server may vote. The name of a voter with another data directory is another server.
- *
- * @example
- * isVoter(votersOnly([nodeId('n1')]), { id: nodeId('n1'), incarnation: null }) // true
- */
+/** True if the server may vote. The name of a voter with another data directory is another server. */
 export const isVoter = (c: Configuration, { id, incarnation }: Member): boolean =>
   isNamed(c, id, incarnation) && halves(c).some((half) => half.voters.some((voter) => voter.id === id))
 
-/**
- * The configuration of a server that will join a cluster. It knows no members, and waits for a leader to call.
- *
- * @example
- * isVoter(noMembers, { id: nodeId('n4'), incarnation: null }) // false: it does not stand
- */
+/** The configuration of a server that will join a cluster. It knows no members, and waits for a leader to call. */
 export const noMembers: Simple = { _tag: 'Simple', version: newestVersion, voters: [], learners: [] }
 
 /** The voters whose data directories are not known yet. */

@@ -4,10 +4,6 @@ import { type MessageSeq, messageSeq } from '../ids.js'
 /**
  * The last numbers that a server has used, and the time at which it last heard its leader. They change at almost every
  * event.
- *
- * @example
- * Counters.start().messages // 0
- * Counters.start().with({ messages: messageSeq(1) }).messages // 1
  */
 export class Counters {
   static readonly [immerable] = true

@@ -43,40 +43,19 @@ export interface Entry {
 
 const nothing = new Uint8Array(0)
 
-/**
- * An entry with a command for the state machine.
- *
- * @example
- * commandEntry(term(1), new Uint8Array([1, 2, 3])).size // 3
- */
+/** An entry with a command for the state machine. */
 export const commandEntry = (term: Term, command: Uint8Array): Entry => ({ term, kind: 'command', size: command.length, command })
 
-/**
- * The entry with which a leader opens its term (§8).
- *
- * @example
- * noopEntry(term(2)).size // 0
- */
+/** The entry with which a leader opens its term (§8). */
 export const noopEntry = (term: Term): Entry => ({ term, kind: 'noop', size: 0, command: nothing })
 
-/**
- * A configuration as an entry.
- *
- * @example
- * configurationEntry(term(1), votersOnly([nodeId('n1')])).kind // 'configuration'
- */
+/** A configuration as an entry. */
 export const configurationEntry = (term: Term, configuration: Configuration): Entry => {
   const command = configurationBytes(configuration)
   return { term, kind: 'configuration', size: command.length, command }
 }
 
-/**
- * A configuration as bytes: its JSON. It is ASCII, because every name in it is.
- *
- * @example
- * const bytes = configurationBytes(votersOnly([nodeId('n1')]))
- * configurationOf(bytes) // Right, with the same configuration
- */
+/** A configuration as bytes: its JSON. It is ASCII, because every name in it is. */
 export const configurationBytes = (configuration: Configuration): Uint8Array =>
   Uint8Array.from(JSON.stringify(configuration, onlyFields), (c) => c.charCodeAt(0))
 
@@ -98,9 +77,6 @@ export const maxConfigurationBytes = 1 << 16
 /**
  * The configuration in these bytes. Left with the reason if there is none; a border (wire, disk) must then refuse the
  * entry.
- *
- * @example
- * configurationOf(new Uint8Array([1, 2, 3])) // Left, with 'not JSON'
  */
 export const configurationOf = (command: Uint8Array): either.Either<string, Configuration> => {
   if (command.length > maxConfigurationBytes) return either.left('a configuration of more than 64 KiB')

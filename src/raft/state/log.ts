@@ -66,13 +66,7 @@ export interface Log extends Iterable<Entry> {
   compactTo(index: LogIndex): Log
 }
 
-/**
- * The last index up to which two logs of one server are equal, found by binary search (guarantee 3).
- *
- * @example
- * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }, [noopEntry(term(1))])
- * commonPrefix(log.append([noopEntry(term(1))]), log.append([noopEntry(term(2))])) // 1
- */
+/** The last index up to which two logs of one server are equal, found by binary search (guarantee 3). */
 export const commonPrefix = (a: Log, b: Log): LogIndex => lastShared(a, b, (index) => a.termAt(index) === b.termAt(index))
 
 /**

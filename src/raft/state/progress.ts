@@ -5,11 +5,6 @@ import type { Member } from './configuration.js'
 /**
  * A leader's knowledge about one follower, that is, about one data directory under that name. Another one holds other
  * entries.
- *
- * @example
- * const progress = Progress.of({ id: nodeId('n2'), incarnation: null }, logIndex(4), 0)
- * progress.flow // 'Probe'
- * progress.matchIndex // 0
  */
 export class Progress {
   static readonly [immerable] = true

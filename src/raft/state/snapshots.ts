@@ -10,11 +10,6 @@ import { type MessageSeq, nextRef, type NodeId, type SnapshotRef, snapshotRef } 
  *     replaced;
  *  2. storage keeps a ref that stands here or in a `Sending`, and discards one that stands here no more
  *     (persistence.ts).
- *
- * @example
- * const snapshots = new Snapshots({ ref: snapshotRef(1), size: 4_096 })
- * snapshots.nextRef // 2
- * snapshots.refs // [1]
  */
 export class Snapshots {
   static readonly [immerable] = true

@@ -9,7 +9,7 @@ import { IsolatedSubscriber } from './isolated.js'
  *
  * @example
  * try {
- *   for await (const role of iterate(server.role$, { maxBuffered: 10 })) console.log(role)
+ *   for await (const step of server.inspect$) console.log(step)
  * } catch (error) {
  *   if (error instanceof IteratorOverrun) alarm('this loop is too slow')
  * }
@@ -26,9 +26,6 @@ export class IteratorOverrun extends BrandedError {
 /**
  * A stream as an `AsyncIterable`: it buffers up to `maxBuffered` values between two reads. The next value ends the
  * iteration with an `IteratorOverrun`. `changes()` pauses instead, also within a pipe. Leaving the loop unsubscribes.
- *
- * @example
- * for await (const leader of iterate(server.leader$)) console.log(leader)
  */
 export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 } = {}): AsyncIterableIterator<T> =>
   iterateWith(stream$, everyValue(maxBuffered))

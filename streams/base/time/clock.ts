@@ -298,9 +298,6 @@ export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>
 /**
  * The real clock, which is monotonic and counts whole milliseconds. Outside of `TestScheduler.run` it is the default of
  * every `scheduler` option.
- *
- * @example
- * timer(100, realClock).subscribe(() => console.log('100 ms later'))
  */
 export const realClock: SchedulerLike = clockWith((task, delayMs) => {
   const timeout = setTimeout(task, delayMs)

@@ -34,9 +34,6 @@ const switching: SchedulerLike & { readonly wallNow: () => number; readonly endT
 /**
  * The default scheduler: `realClock`. Within `TestScheduler.run` it has the virtual time of the test, as the schedulers
  * of RxJS have.
- *
- * @example
- * console.log(defaultClock.now()) // whole milliseconds, which never go back
  */
 export const defaultClock: SchedulerLike = switching
 

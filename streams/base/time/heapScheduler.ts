@@ -8,16 +8,6 @@ type Work<T> = (this: SchedulerAction<T>, state?: T) => void
  *
  * RxJS's own `VirtualTimeScheduler` sorts all actions at every call, and nests each repetition of an action in the one
  * before it. That is enough for marbles, but too slow for hours of a simulated cluster.
- *
- * @example
- * class Frames extends HeapScheduler {
- *   private frame = 0
- *   now() { return this.frame }
- *   protected present() { return this.frame }
- *   protected wake() {}
- *   protected rest() {}
- *   next() { for (this.frame++; this.runNext(this.frame); ); }
- * }
  */
 export abstract class HeapScheduler implements SchedulerLike {
   private readonly heap: Queued[] = []

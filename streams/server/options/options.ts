@@ -147,12 +147,7 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
   readonly step?: typeof checkedStep
 }
 
-/**
- * Fills in the defaults and checks the options. Throws `InvalidOption`.
- *
- * @example
- * tuned({ heartbeatMs: 50 }).maxProposals // 250,000: the others have their defaults
- */
+/** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tuned = (options: Partial<Tuning>): Tuning => tuningIn(known(options, namesIn(defaultTuning)))
 
 /** The same for options that have other names too. */

@@ -24,9 +24,6 @@ export interface Holdings extends Identity {
  * write, as a start does.
  *
  * Errors: those of `open()`.
- *
- * @example
- * readHoldings(diskStorage('./data/n1')).subscribe(({ lastIndex }) => console.log(`whole, up to entry ${lastIndex}`))
  */
 export const readHoldings = (storage: DiskStorage): Observable<Holdings> =>
   storage.open().pipe(mergeMap((disk) => of(holdingsOf(disk)).pipe(lastly(() => disk.close()))))

@@ -70,9 +70,6 @@ export const decodeIdentity = (bytes: Buffer): Identity | null => {
  * The server that `directory` belongs to. Cold: reads once per subscription, and does not lock.
  *
  * Errors: `NotBootstrapped`, `Unreadable`, `Corrupt`, `Unsupported`.
- *
- * @example
- * readIdentity('./data/n1').subscribe(({ id, incarnation }) => console.log(id, incarnation))
  */
 export const readIdentity = (directory: string, fileSystem: FileSystem = nodeFileSystem): Observable<Identity> =>
   defer(() => {

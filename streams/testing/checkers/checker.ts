@@ -33,16 +33,7 @@ export interface Check {
  */
 export type CheckOf = (record: ClusterRecord) => Check
 
-/**
- * Several checks over one record. `see` answers the first violation that a step shows, or null.
- *
- * @example
- * const checks = new Checks([electionSafety, logMatching])
- * server.inspect$.subscribe((step) => {
- *   const violation = checks.see(step)
- *   if (violation !== null) alarm(violation.message)
- * })
- */
+/** Several checks over one record. `see` answers the first violation that a step shows, or null. */
 export class Checks {
   readonly record = new ClusterRecord()
   private readonly checks: ReadonlyArray<Check>

@@ -20,10 +20,6 @@ import { VoteWaits } from './voteWaits.js'
  * Liveness: no server stands for election too soon. A server that voted, or that heard its leader, waits at least the
  * shortest election timeout. Only if the process of its leader or candidate has ended it need not wait, until it hears
  * a leader again. The only voter of a replica need not wait at its start.
- *
- * @example
- * server.inspect$.pipe(checking(electionTimeouts)).subscribe(({ message }) => alarm(message))
- * // n1 stands 12 ms after it voted or heard its leader; the shortest election timeout is 300 ms
  */
 export const electionTimeouts: CheckOf = () => {
   const began = new Map<NodeId, number>()
@@ -67,10 +63,6 @@ const stepsAllowed = 3
  * Liveness: each server stands in time. A server that has neither voted nor heard a leader for longer than
  * `longestMs` has asked for votes. A server that was paused may be late, but it does not go on without an election.
  * With `tolerateSlowness`, the time counts from the end of a wait for votes that are known to be slow.
- *
- * @example
- * server.inspect$.pipe(checking(standsInTime(() => 600))).subscribe(({ message }) => alarm(message))
- * // n1 has heard no leader for 950 ms, and does not stand; its longest election timeout is 600 ms
  */
 export const standsInTime = (longestMs: (id: NodeId) => number): CheckOf => {
   return (): Check => {

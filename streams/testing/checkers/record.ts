@@ -14,14 +14,7 @@ export interface Committed {
   readonly inTerm: Term
 }
 
-/**
- * The known facts about one server.
- *
- * @example
- * const { record } = new Checks(allChecks)
- * const n1: ServerRecord | undefined = record.named(nodeId('n1'))
- * n1?.ackedTerm // the newest term that its disk has acknowledged
- */
+/** The known facts about one server. */
 export class ServerRecord {
   /** The state before its last restart; null if it has not restarted. */
   former: Server | null = null
@@ -82,12 +75,6 @@ export interface CommittedConfiguration {
 /**
  * The facts that the checks of a cluster share, kept up step by step: the latest state of each server, what its disk
  * has acknowledged, and what is committed. It decides nothing, but notes contradictions.
- *
- * @example
- * const checks = new Checks(allChecks)
- * server.inspect$.subscribe((step) => checks.see(step))
- * const { committed }: ClusterRecord = checks.record
- * committed.last // the highest index that a server knew to be committed
  */
 export class ClusterRecord {
   readonly servers = new Map<NodeId, ServerRecord>()

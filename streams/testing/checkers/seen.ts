@@ -98,7 +98,7 @@ const timeOf = <R>(seen: Seen<R>): number | null => {
  *
  * @example
  * merge(...servers.map((server) => seenOf<number, number>(server)))
- *   .pipe(observing([noneStops], allChecks))
+ *   .pipe(observing([noneStops], [electionSafety]))
  *   .subscribe(({ name, message }) => alarm(`${name}: ${message}`))
  */
 export const seenOf = <C, R>({ id, inspect$, stopped$ }: Pick<Raft<C, R>, 'id' | 'inspect$' | 'stopped$'>): Observable<Seen<R>> =>

@@ -7,10 +7,6 @@ import type { Inspection } from '../../loop/run.js'
  * word once: `ClientRequest` for a whole batch, `RequestVote` and `AppendEntries` for all messages of the step. Actions
  * without a word in raft.tla begin with `rxraft/`. `DuplicateMessage` and `DropMessage` are actions of the network,
  * which no server sees. `ReturnToFollowerState` is a part of `HandleAppendEntriesRequest`.
- *
- * @example
- * // ['Timeout', 'RequestVote', 'rxraft/Write']
- * server.inspect$.subscribe((inspection) => console.log(actionsOf(inspection)))
  */
 export const actionsOf = (inspection: Inspection): ReadonlyArray<string> => {
   const { before, after, effects } = inspection

@@ -12,9 +12,6 @@ import type { TraceEntry, TraceEvent, TraceLine, TraceMessage, TraceRecovered, T
 /**
  * A step as a line of a trace. Its cost grows with what the step did, not with the log; only `Started` holds the whole
  * log.
- *
- * @example
- * server.inspect$.subscribe((step) => console.log(lineOf(step).actions)) // ['Timeout', 'RequestVote', 'rxraft/Write']
  */
 export const lineOf = (inspection: Inspection): TraceLine => lineWith(hex, inspection)
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { bufferCount, concatMap, lastValueFrom, map, NEVER, type Observable, of, range, share, tap, throwError, timer } from 'rxjs'
-import { concatMapWithBackpressure, iterate } from '../../../streams/index.js'
+import { concatMapWithBackpressure } from '../../../streams/index.js'
+import { iterate } from '../../../streams/base/rx/iterable.js'
 import { alone, seen } from '../../server/cluster.js'
 
 const logOf = (length: number) => {

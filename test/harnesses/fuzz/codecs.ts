@@ -2,17 +2,11 @@ import * as fc from 'fast-check'
 import { crc32 } from 'node:zlib'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
-import {
-  anonymous,
-  applyAll,
-  decodeRequest,
-  decodeResult,
-  decodeSnapshot,
-  emptyStore,
-  encodeRequest,
-  encodeResult,
-  encodeSnapshot,
-} from '../../../src/products/kv/index.js'
+import { anonymous, emptyStore, encodeRequest } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { decodeRequest } from '../../../src/products/kv/requestCodec.js'
+import { decodeResult, encodeResult } from '../../../src/products/kv/resultCodec.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../src/products/kv/snapshot.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../../streams/products/kv/batchCodec.js'
 import { encodePiece, parameters, splitUrl } from '../../../streams/products/kv/url.js'
 import { sseReader } from '../../../streams/base/http/sse.js'

@@ -4,11 +4,8 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   anonymous,
   apply,
-  applyAll,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
-  endHistory,
   everything,
   key,
   type KvCommand,
@@ -19,6 +16,9 @@ import {
   type Store,
   type TxnOp,
 } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { encodeSnapshot } from '../../../src/products/kv/snapshot.js'
+import { endHistory } from '../../../src/products/kv/histories.js'
 import { declined } from '../../../src/products/kv/alarms.js'
 import { aKeyCommand, aSetAlarm } from './arbitraries.js'
 

@@ -21,7 +21,6 @@ import type {
 import {
   anonymous,
   between,
-  defaultLimits,
   everything,
   from,
   historyId,
@@ -32,9 +31,9 @@ import {
   serial,
   sessionId,
   single,
-  unlimited,
   withPrefix,
 } from '../../../src/products/kv/index.js'
+import { defaultLimits, unlimited } from '../../../src/products/kv/limits.js'
 
 // Only a few keys, so that commands meet. They have the bytes at which mistakes with prefixes and ranges show.
 export const aKey = fc.constantFrom(...['a', 'a\0', 'ab', 'b', 'b\xff', 'b\xff\xff', 'c', '\0', '\xff', '\xff\xff'].map(key))

@@ -2,20 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import * as fc from 'fast-check'
 import { readFileSync, writeFileSync } from 'node:fs'
-import {
-  anonymous,
-  apply,
-  decodeRequest,
-  decodeResult,
-  emptyStore,
-  encodeRequest,
-  encodeResult,
-  get,
-  historyId,
-  key,
-  leaseId,
-  type Txn,
-} from '../../../src/products/kv/index.js'
+import { anonymous, apply, emptyStore, encodeRequest, get, historyId, key, leaseId, type Txn } from '../../../src/products/kv/index.js'
+import { decodeRequest } from '../../../src/products/kv/requestCodec.js'
+import { decodeResult, encodeResult } from '../../../src/products/kv/resultCodec.js'
 import { inNameOf } from '../../../src/products/kv/requestCodec.js'
 import { versionOf } from '../../../src/products/kv/versions.js'
 import { aRequest, aResult } from './arbitraries.js'

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { defaultLimits } from '../../../src/products/kv/index.js'
+import { defaultLimits } from '../../../src/products/kv/limits.js'
 import { defaultsIn } from '../../docs/defaults.js'
 import { seen } from './example.js'
 

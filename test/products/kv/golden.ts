@@ -1,13 +1,10 @@
 import { noAuth } from '../../../src/products/kv/auth/state.js'
 import {
   anonymous,
-  applyAll,
   type AuthChange,
   type Caller,
   emptyStore,
-  encodeSnapshot,
   encodeRequest,
-  encodeResult,
   everything,
   historyId,
   key,
@@ -20,6 +17,9 @@ import {
   withPrefix,
   between,
 } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { encodeSnapshot } from '../../../src/products/kv/snapshot.js'
+import { encodeResult } from '../../../src/products/kv/resultCodec.js'
 
 const checkHashes: KvCommand = { _tag: 'CheckHashes', voters: [['n1']], members: [{ id: 'n1', incarnation: null }] }
 

@@ -3,14 +3,10 @@ import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
-  applyAll,
   type BeginHistory,
   type Caller,
-  decodeSnapshot,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
-  endHistory,
   eventsSince,
   everything,
   type HistoryId,
@@ -25,6 +21,9 @@ import {
   sessionId,
   type Store,
 } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../src/products/kv/snapshot.js'
+import { endHistory } from '../../../src/products/kv/histories.js'
 import { anewAt } from '../../../src/products/kv/histories.js'
 import { kindOfCommands } from '../../../src/dataKind.js'
 import { aKeyCommand } from './arbitraries.js'

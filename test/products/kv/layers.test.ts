@@ -3,15 +3,11 @@ import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
-  applyAll,
   between,
   type Caller,
   type Change,
-  decodeSnapshot,
-  digest,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   eventsSince,
   everything,
   historyId,
@@ -25,6 +21,8 @@ import {
   sessionId,
   type Store,
 } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { decodeSnapshot, digest, encodeSnapshot } from '../../../src/products/kv/snapshot.js'
 import { editsAt } from '../../../src/products/kv/history.js'
 import { beginLayer, withBase } from '../../../src/products/kv/layers.js'
 import { aKeyCommand, aLimitCommand, aRange, aSetAlarm } from './arbitraries.js'

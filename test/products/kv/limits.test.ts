@@ -2,26 +2,23 @@ import { describe, expect, it } from '@jest/globals'
 import {
   anonymous,
   apply,
-  decodeSnapshot,
-  defaultLimits,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   eventsSince,
   everything,
   get,
-  isAnswer,
   key,
   type KvCommand,
   type KvLimits,
   type KvRefusal,
   leaseId,
   range,
-  refusalMessage,
   revision,
   type Store,
-  unlimited,
 } from '../../../src/products/kv/index.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../src/products/kv/snapshot.js'
+import { defaultLimits, unlimited } from '../../../src/products/kv/limits.js'
+import { isAnswer, refusalMessage } from '../../../src/products/kv/result.js'
 import * as fc from 'fast-check'
 import { aRefusal } from './arbitraries.js'
 import { right } from './right.js'

@@ -1,5 +1,6 @@
 import type { Base } from '../../../src/products/kv/base.js'
-import { contains, type Key, type Revision } from '../../../src/products/kv/index.js'
+import type { Key, Revision } from '../../../src/products/kv/index.js'
+import { contains } from '../../../src/products/service/key.js'
 import { type KeyChange, type KeyValue, pastSizeOf } from '../../../src/products/kv/keyValue.js'
 import { byString } from '../../../src/products/service/order.js'
 import { emptyTree } from '../../../src/products/kv/tree.js'

@@ -4,13 +4,9 @@ import {
   anonymous,
   apply,
   type Caller,
-  decodeSnapshot,
   emptyStore,
   encodeRequest,
-  encodeResult,
-  encodeSnapshot,
   get,
-  isAnswer,
   key,
   type KvCommand,
   type KvLimits,
@@ -21,6 +17,9 @@ import {
   sessionId,
   type Store,
 } from '../../../src/products/kv/index.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../src/products/kv/snapshot.js'
+import { encodeResult } from '../../../src/products/kv/resultCodec.js'
+import { isAnswer } from '../../../src/products/kv/result.js'
 import { aKeyCommand } from './arbitraries.js'
 import { right } from './right.js'
 import { type Bounds, clientsTwinApply, noClientsTwin, rememberedBy } from './sessionsTwin.js'

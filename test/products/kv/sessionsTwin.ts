@@ -1,13 +1,6 @@
-import {
-  type Caller,
-  encodeResult,
-  type KvCommand,
-  type KvRequest,
-  type KvResult,
-  isRead,
-  serial,
-  sessionId,
-} from '../../../src/products/kv/index.js'
+import { type Caller, type KvCommand, type KvRequest, type KvResult, serial, sessionId } from '../../../src/products/kv/index.js'
+import { encodeResult } from '../../../src/products/kv/resultCodec.js'
+import { isRead } from '../../../src/products/kv/command.js'
 import { emptyTwin, revisionOf, type Twin, twinApply } from './twin.js'
 
 interface Remembered {

@@ -5,13 +5,9 @@ import { crc32 } from 'node:zlib'
 import {
   anonymous,
   apply,
-  applyAll,
   type Caller,
-  decodeSnapshot,
-  digest,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   eventsSince,
   everything,
   historyId,
@@ -21,11 +17,17 @@ import {
   revision,
   serial,
   sessionId,
+  type Store,
+} from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import {
+  decodeSnapshot,
+  digest,
+  encodeSnapshot,
   snapshotErrorMessage,
   snapshotPieces,
   snapshotReading,
-  type Store,
-} from '../../../src/products/kv/index.js'
+} from '../../../src/products/kv/snapshot.js'
 import { imagePieces } from '../../../src/products/kv/packed/imageWriting.js'
 import { aChangeAuth, aHashCommand, aKeyCommand, aLimitCommand, aSetAlarm } from './arbitraries.js'
 import { right } from './right.js'

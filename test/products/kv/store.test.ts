@@ -3,10 +3,8 @@ import * as fc from 'fast-check'
 import {
   anonymous,
   apply,
-  applyAll,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   eventsSince,
   everything,
   get,
@@ -16,6 +14,8 @@ import {
   revision,
   type Store,
 } from '../../../src/products/kv/index.js'
+import { applyAll } from '../../../src/products/kv/apply.js'
+import { encodeSnapshot } from '../../../src/products/kv/snapshot.js'
 import { aKey, aKeyCommand, aRange } from './arbitraries.js'
 import { right } from './right.js'
 import { emptyTwin, revisionOf, twinApply } from './twin.js'

@@ -1,11 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import { applying } from '../../../src/products/kv/apply.js'
+import { applyAll, applying } from '../../../src/products/kv/apply.js'
 import {
   anonymous,
-  applyAll,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   everything,
   key,
   type KvCommand,
@@ -15,6 +13,7 @@ import {
   type Store,
   withPrefix,
 } from '../../../src/products/kv/index.js'
+import { encodeSnapshot } from '../../../src/products/kv/snapshot.js'
 import { readingRange } from '../../../src/products/kv/query.js'
 import { pairsPerTimeSlice } from '../../../src/products/kv/tree.js'
 import { right } from './right.js'

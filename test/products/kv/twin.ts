@@ -14,7 +14,9 @@ import type {
   Txn,
   TxnOp,
 } from '../../../src/products/kv/index.js'
-import { contains, isAnswer, revision } from '../../../src/products/kv/index.js'
+import { revision } from '../../../src/products/kv/index.js'
+import { contains } from '../../../src/products/service/key.js'
+import { isAnswer } from '../../../src/products/kv/result.js'
 
 /**
  * The slow, obvious twin of the store: every earlier state as a sorted array, and every change. It has no tree, no

@@ -8,7 +8,8 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { configurationEntry } from '../../../src/raft/state/entry.js'
 import { restart } from '../../../src/raft/state/server.js'
 import { defaultSettings, type Settings } from '../../../src/raft/settings.js'
-import { Checks, electionTimeouts } from '../../../streams/testing.js'
+import { Checks } from '../../../streams/testing/checkers/checker.js'
+import { electionTimeouts } from '../../../streams/testing/checkers/electionTimeouts.js'
 import {
   after,
   appendEntries,

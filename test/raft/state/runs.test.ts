@@ -9,7 +9,8 @@ import type { Message } from '../../../src/raft/messages.js'
 import { isCopy, type LastRun, lastRunOf, Run, withRun } from '../../../src/raft/state/runs.js'
 import { restart, type Server } from '../../../src/raft/state/server.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
-import { Checks, electionTimeouts } from '../../../streams/testing.js'
+import { Checks } from '../../../streams/testing/checkers/checker.js'
+import { electionTimeouts } from '../../../streams/testing/checkers/electionTimeouts.js'
 import { after, appendEntries, n1, n2, n3, n4, on, persisted, requestVote, requestVoteReply, timeout } from '../servers.js'
 
 /*

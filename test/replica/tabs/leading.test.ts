@@ -4,7 +4,8 @@ import { nodeId } from '../../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import { changeFor, leading, successorOf, type TabRaft } from '../../../streams/replica/tabs/leading.js'
 import type { Tabs } from '../../../streams/replica/tabs/presence.js'
-import { type MarbleHelpers, marblesWith } from '../../../streams/testing.js'
+import type { MarbleHelpers } from '../../../streams/testing.js'
+import { marblesWith } from '../../../streams/testing/marbles.js'
 
 const voters = (...ids: ReadonlyArray<string>) => votersOnly(ids.map(nodeId))
 

@@ -12,16 +12,12 @@ import type { Inspection } from '../../../streams/loop/run.js'
 import { SameAnswers, sameValue } from '../../../streams/testing/checkers/answers.js'
 import { ClientView } from '../../../streams/testing/checkers/clientView.js'
 import {
-  allChecks,
   bounded,
   checked,
   checking,
   type CheckOf,
-  Checks,
-  ClusterRecord,
   committedStays,
   electionSafety,
-  electionTimeouts,
   inOrder,
   leaderAppendOnly,
   leaderCompleteness,
@@ -30,10 +26,13 @@ import {
   quorumOnDisk,
   remembers,
   saidAfterFsync,
-  standsInTime,
   stateMachineSafety,
   type Violation,
 } from '../../../streams/testing.js'
+import { allChecks } from '../../../streams/testing/checkers/all.js'
+import { Checks } from '../../../streams/testing/checkers/checker.js'
+import { ClusterRecord } from '../../../streams/testing/checkers/record.js'
+import { electionTimeouts, standsInTime } from '../../../streams/testing/checkers/electionTimeouts.js'
 import { isMajority, votesIn } from '../../../streams/testing/checkers/majority.js'
 import { WatchInOrder } from '../../../streams/testing/checkers/watchInOrder.js'
 import { Window } from '../../../streams/testing/checkers/window.js'

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { InvariantViolation } from '../../../src/raft/error.js'
 import { step } from '../../../src/raft/step.js'
 import { Checks } from '../../../streams/testing/checkers/checker.js'
-import { allChecks } from '../../../streams/testing.js'
+import { allChecks } from '../../../streams/testing/checkers/all.js'
 import { ClusterByHand } from '../../../streams/testing/cluster.js'
 import { play, schedule } from '../../raft/schedule.js'
 

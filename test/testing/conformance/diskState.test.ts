@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, jest } from '@jest/globals'
 import { anonymous, encodeRequest, everything, key, type KvCommand } from '../../../src/products/kv/index.js'
-import { realClock } from '../../../streams/index.js'
+import { realClock } from '../../../streams/base/time/clock.js'
 import type { DurableStateMachine } from '../../../streams/stateMachine/durableStateMachine.js'
 import { stateMachineConformance, type StateMachineTrial } from '../../../streams/testing.js'
 

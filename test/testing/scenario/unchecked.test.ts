@@ -3,6 +3,8 @@ import { lastValueFrom, map, NEVER, of } from 'rxjs'
 import { json, type StateMachine } from '../../../streams/index.js'
 import * as kit from '../../../streams/testing.js'
 import { sameValue } from '../../../streams/testing/checkers/answers.js'
+import { Checks } from '../../../streams/testing/checkers/checker.js'
+import { inVirtualTime } from '../../../streams/testing/marbles.js'
 
 /* Each of these would pass without having checked anything. */
 
@@ -43,7 +45,7 @@ describe('marbles', () => {
   })
 
   it('in an async function fail', () => {
-    expect(() => kit.inVirtualTime((() => Promise.resolve()) as () => void)).toThrow('must not be async')
+    expect(() => inVirtualTime((() => Promise.resolve()) as () => void)).toThrow('must not be async')
   })
 })
 
@@ -78,7 +80,7 @@ describe('checkers', () => {
   })
 
   it('refuse a check that would never be asked, no check, and values of another stream', async () => {
-    expect(() => new kit.Checks([() => ({ name: 'mine', see: () => 'wrong' }) as never])).toThrow('must have a bit of Moved')
+    expect(() => new Checks([() => ({ name: 'mine', see: () => 'wrong' }) as never])).toThrow('must have a bit of Moved')
     await expect(lastValueFrom(NEVER.pipe(kit.checking()))).rejects.toThrow('at least one check')
     await expect(lastValueFrom(of({ at: 0 } as unknown as kit.Seen).pipe(kit.observed()))).rejects.toThrow('use seenOf')
     expect(() => kit.recovers({ leaderMs: Number.NaN })).toThrow('leaderMs: must be a number')

@@ -67,10 +67,6 @@ const checks = {
  *
  *   store$      4--5--6---8     4 and 6 changed other keys
  *   watch from  3 4 5: ---5-----(78)
- *
- * @example
- * const { store$ } = kvStateMachine({ scheduler })
- * watchStore(store$, scheduler, { range: kv.everything }).subscribe(({ revision }) => console.log(revision))
  */
 export const watchStore = (store$: Observable<KvStore>, scheduler: SchedulerLike, options: WatchOptions): Observable<Changes> => {
   const next$ = store$.pipe(map(({ revision }) => nextRevision(revision)))

@@ -49,10 +49,6 @@ export const acceptsTrace = (lines: Iterable<TraceLine>): TraceAccepted | TraceR
 /**
  * Checks a trace line by line, as it comes: says why a line is not allowed, null if it is. After the first line that is
  * not allowed, the answers mean nothing.
- *
- * @example
- * const next = traceChecker()
- * const why = lines.map(next).find((reason) => reason !== null) // undefined: each line is allowed
  */
 export const traceChecker = (): ((line: TraceLine) => string | null) => {
   const model = newModel()

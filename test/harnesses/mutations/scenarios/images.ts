@@ -1,19 +1,8 @@
 import { from, map } from 'rxjs'
 import { leaseId } from '../../../../src/products/kv/ids.js'
 import { layoutOf } from '../../../../src/products/kv/image.js'
-import {
-  anonymous,
-  apply,
-  decodeSnapshot,
-  digest,
-  emptyStore,
-  encodeRequest,
-  encodeSnapshot,
-  key,
-  type KvCommand,
-  revision,
-  single,
-} from '../../../../src/products/kv/index.js'
+import { anonymous, apply, emptyStore, encodeRequest, key, type KvCommand, revision, single } from '../../../../src/products/kv/index.js'
+import { decodeSnapshot, digest, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
 import { imagePieces } from '../../../../src/products/kv/packed/imageWriting.js'
 import type { PackedStore } from '../../../../src/products/kv/packed/packedStore.js'
 import { packing } from '../../../../src/products/kv/packed/packing.js'

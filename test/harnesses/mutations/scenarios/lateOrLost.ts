@@ -1,5 +1,6 @@
 import { filter, interval, map, merge } from 'rxjs'
-import { checking, standsInTime } from '../../../../streams/testingInBrowsers.js'
+import { checking } from '../../../../streams/testingInBrowsers.js'
+import { standsInTime } from '../../../../streams/testing/checkers/electionTimeouts.js'
 import type { Network } from '../../../../streams/network/network.js'
 import { messageByteLength } from '../../../../streams/wire/message.js'
 import { memoryStorage } from '../../../../streams/storage/memory/memoryStorage.js'

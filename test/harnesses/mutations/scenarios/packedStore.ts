@@ -1,7 +1,6 @@
 import {
   anonymous,
   apply,
-  digest,
   emptyStore,
   encodeRequest,
   key,
@@ -10,6 +9,7 @@ import {
   revision,
   type Store,
 } from '../../../../src/products/kv/index.js'
+import { digest } from '../../../../src/products/kv/snapshot.js'
 import { packing } from '../../../../src/products/kv/packed/packing.js'
 import { atOnce } from '../../../../src/timeSlices.js'
 import { seeded } from '../../../../streams/testing/random.js'

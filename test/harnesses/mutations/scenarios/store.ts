@@ -4,12 +4,8 @@ import {
   anonymous,
   apply,
   type Caller,
-  decodeSnapshot,
-  digest,
   emptyStore,
   encodeRequest,
-  encodeResult,
-  encodeSnapshot,
   historyId,
   key,
   type KvCommand,
@@ -17,6 +13,8 @@ import {
   sessionId,
   type Store,
 } from '../../../../src/products/kv/index.js'
+import { decodeSnapshot, digest, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
+import { encodeResult } from '../../../../src/products/kv/resultCodec.js'
 import { aKeyCommand } from '../../../products/kv/arbitraries.js'
 import { type Bounds, clientsTwinApply, noClientsTwin } from '../../../products/kv/sessionsTwin.js'
 import { findings, type Scenario, spread } from './scenario.js'

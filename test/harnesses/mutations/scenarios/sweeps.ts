@@ -3,7 +3,6 @@ import {
   apply,
   between,
   type Change,
-  digest,
   emptyStore,
   encodeRequest,
   key,
@@ -13,6 +12,7 @@ import {
   type Store,
   type TxnOp,
 } from '../../../../src/products/kv/index.js'
+import { digest } from '../../../../src/products/kv/snapshot.js'
 import { beginLayer, withBase } from '../../../../src/products/kv/layers.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { memoryBase } from '../../../products/kv/memoryBase.js'

@@ -3,10 +3,8 @@ import {
   anonymous,
   apply,
   type AuthChange,
-  decodeSnapshot,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   everything,
   from,
   key,
@@ -22,6 +20,7 @@ import {
   type TxnOp,
   withPrefix,
 } from '../../../../src/products/kv/index.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
 import { refusalToList, refusalToRead, refusalToWrite, userNow } from '../../../../src/products/kv/auth/rights.js'
 import { right } from '../right.js'
 

@@ -5,17 +5,8 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { either } from 'fp-ts'
-import {
-  anonymous,
-  apply,
-  digest,
-  emptyStore,
-  encodeRequest,
-  key,
-  type KvCommand,
-  snapshotPieces,
-  withPrefix,
-} from '../../../../src/products/kv/index.js'
+import { anonymous, apply, emptyStore, encodeRequest, key, type KvCommand, withPrefix } from '../../../../src/products/kv/index.js'
+import { digest, snapshotPieces } from '../../../../src/products/kv/snapshot.js'
 import { logIndex, term } from '../../../../src/raft/ids.js'
 import { realClock } from '../../../../streams/base/time/clock.js'
 import { openDatabase } from '../../../../streams/products/kv/disk/database.js'

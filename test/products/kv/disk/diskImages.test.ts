@@ -4,20 +4,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import { delayWhen, EMPTY, firstValueFrom, mergeMap, of } from 'rxjs'
 import { leaseId } from '../../../../src/products/kv/ids.js'
-import {
-  anonymous,
-  decodeSnapshot,
-  digest,
-  encodeRequest,
-  encodeSnapshot,
-  key,
-  type KvCommand,
-  withPrefix,
-} from '../../../../src/products/kv/index.js'
+import { anonymous, encodeRequest, key, type KvCommand, withPrefix } from '../../../../src/products/kv/index.js'
+import { decodeSnapshot, digest, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
+import { realClock } from '../../../../streams/base/time/clock.js'
 import type { ReadChunk } from '../../../../src/raft/effect.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { PersistentTree } from '../../../../src/products/service/persistentTree.js'
-import { realClock } from '../../../../streams/index.js'
 import { checking } from '../../../../streams/products/kv/disk/checkFile.js'
 import { checkState, fileOf } from '../../../../streams/products/kv/disk/stateFiles.js'
 import { sendingImages } from '../../../../streams/products/kv/server/sendingImages.js'

@@ -4,10 +4,8 @@ import { Subscription } from 'rxjs'
 import {
   anonymous,
   apply,
-  digest,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   eventsSince,
   everything,
   key,
@@ -17,9 +15,10 @@ import {
   revision,
   type Store,
 } from '../../../../src/products/kv/index.js'
+import { digest, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
+import { realClock } from '../../../../streams/base/time/clock.js'
 import { commandUnder } from '../../../../src/products/kv/namespace.js'
 import { countingIn, pagesOf } from '../../../../src/products/kv/tree.js'
-import { realClock } from '../../../../streams/index.js'
 import { aKeyCommand } from '../arbitraries.js'
 import { right } from '../right.js'
 import { Disk, limits } from './disk.js'

@@ -6,10 +6,8 @@ import { editsAt } from '../../../../src/products/kv/history.js'
 import {
   anonymous,
   apply,
-  digest,
   emptyStore,
   encodeRequest,
-  encodeSnapshot,
   everything,
   key,
   type KeyRange,
@@ -17,11 +15,12 @@ import {
   leaseId,
   revision,
   type Store,
-  unlimited,
   withPrefix,
 } from '../../../../src/products/kv/index.js'
+import { digest, encodeSnapshot } from '../../../../src/products/kv/snapshot.js'
+import { unlimited } from '../../../../src/products/kv/limits.js'
+import { realClock } from '../../../../streams/base/time/clock.js'
 import { pagesOf } from '../../../../src/products/kv/tree.js'
-import { realClock } from '../../../../streams/index.js'
 import { periodMs, Readers } from '../../../../streams/products/kv/disk/readers.js'
 import { WrittenStore } from '../../../../streams/products/kv/disk/writtenStore.js'
 import { RevisionReader } from '../../../../streams/products/kv/server/revisionReader.js'

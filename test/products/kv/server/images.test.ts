@@ -2,20 +2,10 @@ import { describe, expect, it, jest } from '@jest/globals'
 import { BehaviorSubject, of } from 'rxjs'
 import { leaseId } from '../../../../src/products/kv/ids.js'
 import { layoutOf } from '../../../../src/products/kv/image.js'
-import {
-  anonymous,
-  between,
-  decodeSnapshot,
-  digest,
-  emptyStore,
-  eventsSince,
-  key,
-  type KvCommand,
-  revision,
-} from '../../../../src/products/kv/index.js'
+import { anonymous, between, emptyStore, eventsSince, key, type KvCommand, revision } from '../../../../src/products/kv/index.js'
 import type { PackedStore } from '../../../../src/products/kv/packed/packedStore.js'
 import { needsPacking, packing } from '../../../../src/products/kv/packed/packing.js'
-import { hashCheckIn, snapshotReading } from '../../../../src/products/kv/snapshot.js'
+import { decodeSnapshot, digest, hashCheckIn, snapshotReading } from '../../../../src/products/kv/snapshot.js'
 import type { KvStore } from '../../../../src/products/kv/store.js'
 import { nodeId } from '../../../../src/raft/ids.js'
 import { votersOnly } from '../../../../src/raft/state/configuration.js'

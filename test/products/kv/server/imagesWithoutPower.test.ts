@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { layoutOf } from '../../../../src/products/kv/image.js'
-import { anonymous, digest, key } from '../../../../src/products/kv/index.js'
+import { anonymous, key } from '../../../../src/products/kv/index.js'
+import { digest } from '../../../../src/products/kv/snapshot.js'
 import { type Incarnation, nodeId } from '../../../../src/raft/ids.js'
 import type { KvServer, KvServerOptions } from '../../../../streams/products/kv/server/kvServer.js'
 import { kvStateMachine } from '../../../../streams/products/kv/server/stateMachine.js'

@@ -1,6 +1,6 @@
 import { readFileSync, writeSync } from 'node:fs'
 import { Readable } from 'node:stream'
-import { snapshotPieces } from '../../../../../src/products/kv/index.js'
+import { snapshotPieces } from '../../../../../src/products/kv/snapshot.js'
 import { finished, withState } from './opened.js'
 import { commands, defragmented, imageBeside, skipped, stores, syncedAfter } from './script.js'
 
