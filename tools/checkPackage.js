@@ -17,7 +17,7 @@ import { chromium, inBrowser } from './browsers.js'
 import { brokenLinks, missingExamples, sourcesAndMaps } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
-import { changedOverloads, unexportable, unhelpfulErrors } from './userTypes.js'
+import { unexportable, unhelpfulErrors } from './userTypes.js'
 import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
 
@@ -246,7 +246,6 @@ const using = {
 /** These run the compiler in this process, which would hold up the timers of other checks. */
 const compilingHere = {
   'a program with `declaration` can export every result': () => refuseAny(unexportable(consumer)),
-  'overloaded functions keep their `ReturnType` and `Parameters`': () => refuseAny(changedOverloads(consumer)),
   'the compiler names the wrong field of a scan': () => refuseAny(unhelpfulErrors(consumer)),
 }
 

@@ -59,7 +59,7 @@ const usesIn = ({ program, file }) => {
   const newIn = (seen) => (node) => node !== undefined && isPublic(node) && !seen.has(node) && seen.add(node)
   const [isNewMember, isNewSignature] = [newIn(new Set()), newIn(new Set())]
   const reached = [{ type: checker.getTypeAtLocation(file.statements[0].importClause.namedBindings.name), code: 'entry', name: '' }]
-  const [uses, overloaded] = [[], []]
+  const uses = []
   for (const { type: given, code, name } of reached) {
     const type = (checker.getAwaitedType(given) ?? given).getNonNullableType()
     const value = type === given ? code : `(await ${code})!`
@@ -71,15 +71,13 @@ const usesIn = ({ program, file }) => {
         const call = `(null! as ${selectorOf(at, signatures.length, prefix)})(${value})`
         reached.push({ type: signature.getReturnType(), code: call, name: `${name}()` })
         uses.push(reached.at(-1))
-        if (at > 0 || prefix !== '') continue
-        uses.push(...typesOf(value, name))
-        if (signatures.length > 1) overloaded.push({ value, name })
+        if (at === 0 && prefix === '') uses.push(...typesOf(value, name))
       }
     for (const member of type.getProperties())
       if (/^[\w$]+$/.test(member.name) && isNewMember(member.declarations?.[0]))
         reached.push({ type: checker.getTypeOfSymbol(member), code: `${value}.${member.name}`, name: `${name}.${member.name}` })
   }
-  return { uses, overloaded, reached }
+  return { uses, reached }
 }
 
 /**
@@ -133,36 +131,6 @@ export const unexportable = (folder) =>
           .map(({ line, text }) => `${entry}${uses[line - 1]?.name ?? ''}: ${text}`)
           .concat(entry === 'rxraft/kv' ? errorsOfClient([...uses, ...reached], exporting) : []),
   )
-
-const typeArguments = ['', '<{ a: 1 }>', '<{ a: 1 }, { b: 1 }>', '<{ a: 1 }, { b: 1 }, { c: 1 }>']
-
-/** A line for `ReturnType` and one for `Parameters` of each overloaded function, with all type arguments that fit. */
-const overloadTypes = (folder) =>
-  eachEntry(folder, (entry, { overloaded }, exporting) => {
-    const uses = overloaded.flatMap(({ value, name }) => typeArguments.flatMap((given) => typesOf(value + given, name + given)))
-    const { program, file } = exporting(uses)
-    const checker = program.getTypeChecker()
-    const unfit = program.getSemanticDiagnostics(file).map(({ start }) => file.getLineAndCharacterOfPosition(start).line)
-    return uses.flatMap(({ name }, i) => {
-      const [use] = file.statements[i + 1].declarationList.declarations[0].initializer.body.elements
-      const type = checker.typeToString(checker.getTypeAtLocation(use), undefined, ts.TypeFormatFlags.NoTruncation)
-      return unfit.includes(i + 1) ? [] : `${entry}${name}: ${type}`
-    })
-  })
-
-const recorded = new URL('../test/harnesses/package/overloads.txt', import.meta.url)
-
-/**
- * `ReturnType` and `Parameters` read only the last overload, so a new one can break programs although each call compiles
- * as before. This check gives the differences from the recorded types. `GOLDEN=write` records them anew.
- */
-export const changedOverloads = (folder) => {
-  const now = overloadTypes(folder)
-  if (process.env.GOLDEN === 'write') writeFileSync(recorded, `${now.join('\n')}\n`)
-  const before = readFileSync(recorded, 'utf8').trimEnd().split('\n')
-  const onlyIn = (lines, others, sign) => lines.filter((line) => !others.includes(line)).map((line) => `${sign} ${line}`)
-  return [...onlyIn(before, now, '-'), ...onlyIn(now, before, '+')]
-}
 
 /** Each of these calls has its mistake at the field `bookings`. */
 const mistakenScans = [

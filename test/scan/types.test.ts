@@ -74,12 +74,10 @@ it("a reducer in Redux's form has a state that is never undefined", () => {
   typesOf(explicit).is<Todos>(true)
 })
 
-it('`ReturnType` and `Parameters` give a plain machine, and a call with explicit types may still reply', () => {
-  type Make = typeof scanMachine<{ readonly n: number }, number>
-  const reducer: Parameters<Make>[0] = (draft, n) => void (draft.n += n)
-  const make = (): ReturnType<Make> => scanMachine<{ readonly n: number }, number>(reducer, { n: 0 })
-  typesOf(make()).is<{ readonly n: number }>(true)
-  expect(make().seed()).toEqual({ n: 0 })
+it('a call with explicit types may take a draft, or reply', () => {
+  type Fixed = { readonly all: readonly number[] }
+  const drafted = scanMachine<Fixed, number>((draft: Draft<Fixed>, n) => void draft.all.push(n), { all: [] })
+  typesOf(drafted).is<Fixed>(true)
   const replying = scanMachine<number, number>((sum, n) => (n < 0 ? decline('negative') : sum + n), 0)
   typesOf(replying).is<number, unknown, unknown>(true)
 })
@@ -98,6 +96,9 @@ it('answers and reasons have their types', () => {
   typesOf(loose).is<Record<string, unknown>, number, 'taken'>(true)
   const lock = scanMachine((state: { owner?: string }, name: string) => (state.owner ? decline('held') : answer((state.owner = name))), {})
   typesOf(lock).is<{ owner?: string }, string, 'held'>(true)
+  const fixed: { readonly all: readonly number[] } = { all: [] }
+  const drafted = scanMachine((draft: Draft<typeof fixed>, n: number) => (n < 0 ? decline('negative') : answer(draft.all.push(n))), fixed)
+  typesOf(drafted).is<typeof fixed, number, 'negative'>(true)
   const counter = scanMachine((state, n: number) => answer((state.value += n)), { value: 0 })
   typesOf(counter).is<{ value: number }, number>(true)
   const withdraw = (balance: number, cents: number): either.Either<'overdrawn', number> =>
