@@ -1,4 +1,5 @@
 import { isDraft } from 'immer'
+import { hasPlainPrototype } from './options/kind.js'
 import { decodeUtf8 } from './platform.js'
 import { unfrozenCopy } from './records.js'
 
@@ -162,7 +163,7 @@ const kindOf = (value: unknown): Kind | null => {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return null
   if (Array.isArray(value)) return 'Array'
   if (Symbol.iterator in value) return 'Collection'
-  return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null ? 'Record' : null
+  return hasPlainPrototype(value) ? 'Record' : null
 }
 
 const isRecord = (value: unknown): value is Fields => kindOf(value) === 'Record'

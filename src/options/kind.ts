@@ -1,6 +1,10 @@
 /** The class of a value as JavaScript names it: `Map`, `Uint8Array`. It also knows values of another realm. */
 export const classOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
+/** True for an object of a literal, in any realm, and for one without a prototype. False for an instance of a class. */
+export const hasPlainPrototype = (value: object): boolean =>
+  Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
+
 /** True for a `Uint8Array`, and so for a `Buffer`. */
 export const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array || classOf(value) === 'Uint8Array'
 

@@ -1,3 +1,4 @@
+import { hasPlainPrototype } from '../options/kind.js'
 import { temporalAdvice } from '../options/temporal.js'
 
 /* Which values can be replicated: JSON values and bytes. */
@@ -54,12 +55,11 @@ export const whatIsUnfit = (value: unknown, depth: number, advises: boolean): st
   if (typeof value !== 'object') return typeof value === 'undefined' ? 'undefined' : `a ${typeof value}`
   if (isBytes(value)) return null
   if (depth >= maxDepth) return tooDeep
-  const prototype = Object.getPrototypeOf(value) as object | null
-  if (Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null) return null
+  if (Array.isArray(value) || hasPlainPrototype(value)) return null
   const tag: unknown = Reflect.get(value, Symbol.toStringTag)
   if (tag === 'Table') return misplacedTable
   if (tag === 'Selection') return 'a selection of rows, and no list of them'
-  return `an object of the class ${prototype.constructor.name}${advises ? temporalAdvice(value) : ''}`
+  return `an object of the class ${(Object.getPrototypeOf(value) as object).constructor.name}${advises ? temporalAdvice(value) : ''}`
 }
 
 /** The same for an object that has this key. */

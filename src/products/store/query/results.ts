@@ -1,4 +1,5 @@
 import type { Search } from './tracking.js'
+import { hasPlainPrototype } from '../../../options/kind.js'
 import { isRecord, type State } from '../../../values/state.js'
 import { fromJson, toJson } from '../../../values/json.js'
 
@@ -100,7 +101,7 @@ export const parseQueryKey = (key: string): { readonly name: string; readonly ar
 /** Sorts the fields of all objects, and drops those that are undefined. So equal values get the same JSON. */
 export const canonicalize = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(canonicalize)
-  if (!isRecord(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null) return value
+  if (!isRecord(value) || !hasPlainPrototype(value)) return value
   const names = Object.keys(value).filter((name) => value[name] !== undefined)
   return Object.fromEntries(names.sort().map((name) => [name, canonicalize(value[name])]))
 }

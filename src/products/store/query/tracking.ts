@@ -1,3 +1,4 @@
+import { hasPlainPrototype } from '../../../options/kind.js'
 import { findFlaw } from '../../../values/plain.js'
 import { type AnyRecord, shapeOf } from '../../../values/diff.js'
 import { partAt, type PlacedTable, type State } from '../../../values/state.js'
@@ -257,5 +258,4 @@ const unwrap = (value: unknown, of: 'view' | 'query', lookups: ReadonlySet<unkno
 const isVerified = (part: unknown): boolean => shapeOf(part) === 'leaf' || verified.has(part as object)
 
 /** False for an instance of a class. */
-export const isPlainObject = (value: object): boolean =>
-  Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !Object.hasOwn(value, '__proto__')
+export const isPlainObject = (value: object): boolean => hasPlainPrototype(value) && !Object.hasOwn(value, '__proto__')

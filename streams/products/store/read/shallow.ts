@@ -1,4 +1,4 @@
-import { classOf } from '../../../../src/options/kind.js'
+import { classOf, hasPlainPrototype } from '../../../../src/options/kind.js'
 import { isSameTemporal } from '../../../../src/options/temporal.js'
 import { areSameBytes } from '../../../../src/platform.js'
 import { originalOf } from '../../../../src/values/forReaders.js'
@@ -22,7 +22,8 @@ const haveSameParts = (a: unknown, b: unknown): boolean => {
   const parts = itemsOf(a)
   const others = itemsOf(b)
   if (parts !== null) return parts.length === others!.length && parts.every((part, i) => isSame(part, others![i]))
-  if (!isPlain(a) || !isPlain(b)) return false
+  // An instance of a class may hide what it has.
+  if (!hasPlainPrototype(a) || !hasPlainPrototype(b)) return false
   const keys = Object.keys(a)
   return (
     keys.every((key) => Object.hasOwn(b, key) && isSame(Reflect.get(a, key), Reflect.get(b, key))) && keys.length === Object.keys(b).length
@@ -42,6 +43,3 @@ const itemsOf = (value: object): ReadonlyArray<unknown> | null => {
   if (kind === 'Map') return [...(value as ReadonlyMap<unknown, unknown>)].flat()
   return kind === 'Date' ? [value.valueOf()] : null
 }
-
-/** An instance of a class may hide what it has. */
-const isPlain = (value: object): boolean => Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
