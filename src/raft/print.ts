@@ -20,7 +20,7 @@ export const printServer = ({ id, role, currentTerm, votedFor, commitIndex, log,
 }
 
 /** A role in one word. */
-export const printRole = (role: Role): string => role._tag
+const printRole = (role: Role): string => role._tag
 
 /** The last entry in a snapshot, as index/term. */
 const printBase = ({ index, term }: LogBase): string => (index === 0 ? '' : `${index}/${term} `)

@@ -8,7 +8,7 @@ import { type Inspection, run, type RunOptions } from './run.js'
 import type { Sink } from './sink.js'
 import { fromNetwork, fromSinks, fromStorage, type NetworkSink, type StorageSink } from './sources.js'
 
-/** The sinks around the loop. Each gets the effects that it takes, and answers with events. */
+/** These sinks stand around the loop. Each sink gets the effects that it takes, and answers with events. */
 export interface RaftSinks extends NetworkSink, StorageSink, Pick<RunOptions, 'scheduler' | 'maxEffectsPerTurn' | 'step'> {
   /** The election timer and the heartbeat. */
   readonly timers?: ReadonlyArray<Sink>
@@ -19,9 +19,9 @@ export interface RaftSinks extends NetworkSink, StorageSink, Pick<RunOptions, 's
 }
 
 /**
- * A server as one cold Observable: timers, messages and commands are merged, and go through a pure step. The effects of
- * each step go to the sinks, whose answers are the next events. Subscribing starts the server from `initial`,
- * unsubscribing kills it, and it emits every step.
+ * Makes a server as one cold Observable, which emits every step. Timers, messages and commands are merged, and go
+ * through a pure step. The effects of each step go to the sinks, and their answers are the next events. Subscribing
+ * starts the server from `initial`, and unsubscribing kills the server.
  *
  * @example
  * const names = (initial: Server, sinks: RaftSinks): Observable<string> =>

@@ -23,8 +23,8 @@ import { checkSnapshots, raftNames, serverAdvice } from '../server/optionNames.j
 /** The options that `openRaft` has beside those of its server. */
 export type OpenRaftOptions = ReplicaOptions & {
   /**
-   * The longest time that a proposal or `readValue` waits while no leader is known. Then it is `NotLeader`. Default:
-   * ten seconds, or four times `electionTimeoutMs.max` if that is longer.
+   * The longest time that a proposal or `readValue` waits while no leader is known. Then the call fails as
+   * `NotLeader`. Default: ten seconds, or four times `electionTimeoutMs.max` if that is longer.
    */
   readonly leaderWaitMs?: number | undefined
 }
@@ -55,12 +55,13 @@ export function openRaft<C, S, R, Input, E = never>(
 export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own> & { readonly codec: Codec<C, Input> },
 ): Promise<Raft<C, R, Input> & Replica>
-/** The same from options that may lack a codec. Of fewer than four signatures, TypeScript 5 would blame each one. */
+/** Opens a Raft server from options that may or may not have a codec. */
+// TypeScript 5 reports a wrong call against every signature if there are fewer than four. This one makes four.
 export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- see above
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
 ): Promise<Raft<C, R, Input> & Replica>
-/** Opens either kind of replica. A compiler explains a wrong call by this signature, and so names the wrong option. */
+/** Opens either kind of replica. The compiler reports a wrong call by this signature, and names the option. */
 export function openRaft<C, S, R, Input, E>(
   options: OpenRaftOptions & IfScan<S, Omit<ScanRaftOptions<C, S, R, Input, E>, Own>, Omit<RaftOptions<C, R, Input>, Own>>,
 ): Promise<IfScan<S, ScanServer<C, S, R, InputOf<C, Input>, E>, Raft<C, R, Input>> & Replica>
@@ -68,7 +69,7 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
   return opening(() => openRaftOn({}, knownOpenRaftOptions(options)))
 }
 
-/** The same on a given platform, such as a simulated one. */
+/** Opens a replica as `openRaft` does, but on a given platform, such as a simulated one. */
 export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> => {
   const resources = createResources(platform, given)
   const options = raftOptionsIn(given)
@@ -83,14 +84,17 @@ export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Pa
     internals: null,
     raft: server,
     parts: [overload],
-    replayed$: isScanMachine((given as Pick<RaftOptions, 'stateMachine'>).stateMachine) ? whenReplayed(resources.wiring.state$) : undefined,
+    replayed$: hasScanMachine(given) ? whenReplayed(resources.wiring.state$) : undefined,
     readIndex: () => server.readIndex().progress$,
     contents: raftContents(server, given.scheduler),
     answers: raftAnswers,
   })
 }
 
-/** The options of the server itself, with the defaults in which `openRaft` differs from `createRaft`. */
+/** The options are not checked yet, so they may be null or undefined. */
+const hasScanMachine = (given: unknown): boolean => isScanMachine((given as Partial<RaftOptions> | null | undefined)?.stateMachine)
+
+/** Returns the options of the server itself, with the defaults in which `openRaft` differs from `createRaft`. */
 const raftOptionsIn = (given: OpenRaftOptions & Partial<Tuning>): Partial<Tuning> & { readonly leaderWaitMs: number } => {
   const { leaderWaitMs = Math.max(10_000, 4 * tuningIn(given).electionTimeoutMs.max) } = given
   whole(0)('leaderWaitMs', leaderWaitMs)
@@ -101,12 +105,12 @@ const raftOptionsIn = (given: OpenRaftOptions & Partial<Tuning>): Partial<Tuning
   }
 }
 
-/** The options of `openRaft`. Throws `InvalidOption` for an unknown name. */
+/** Returns the options of `openRaft`. Throws `InvalidOption` for an unknown name. */
 const knownOpenRaftOptions = <O extends object>(given: O): O => {
   const names = [...replicaNames, 'scheduler', 'leaderWaitMs', ...without(raftNames(), ownNames)] as const
   const archive = 'only openStore saves an archive, so save this server with backup()'
   const wording = { advice: { ...serverAdvice, archive } }
-  const options = isScanMachine((given as Partial<RaftOptions> | null | undefined)?.stateMachine)
+  const options = hasScanMachine(given)
     ? known(given as OpenRaftOptions & Omit<ScanRaftOptions<never, unknown>, Own>, [...names, 'idempotencyKeys'], wording)
     : known(given as OpenRaftOptions & Omit<RaftOptions, Own>, names, wording)
   checkSnapshots(options.stateMachine, options.snapshots)

@@ -17,7 +17,7 @@ import type { Wiring } from './contract/wiring.js'
 export type { Raft } from './contract/raftServer.js'
 export type { StopReason } from './life/stopReason.js'
 
-/** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
+/** The compiler shows this text as the result of `createRaft` if the commands are not bytes and there is no codec. */
 type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such as utf8 or json().'
 
 /**
@@ -56,7 +56,7 @@ export function createRaft<C, S, R, Input, E = never>(
  * Creates a Raft server (§5) from options that may or may not have a codec. `propose` checks each command at run time.
  */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
-/** Creates either kind of server. A compiler explains a wrong call by this signature, and so names the wrong option. */
+/** Creates either kind of server. The compiler reports a wrong call by this signature, and names the option. */
 export function createRaft<C, S, R, Input, E>(
   options: IfScan<S, ScanRaftOptions<C, S, R, Input, E>, RaftOptions<C, R, Input>>,
 ): IfScan<S, ScanServer<C, S, R, InputOf<C, Input>, E>, Raft<C, R, Input>>
@@ -64,7 +64,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, 
   return createWiredRaft(knownRaftOptions(options), {})
 }
 
-/** `createRaft` for the layers above it. A `scanMachine` adds its own wiring, and then makes a plain server. */
+/** Makes a server with parts that its caller adds, as `openRaft` does. A `scanMachine` adds its own parts to those. */
 export const createWiredRaft = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>, wiring: Wiring & ScanTestWiring): Raft<C, R> => {
   if (!hasScanMachine(options)) return createPlainServer(options, wiring)
   const { stateMachine }: { readonly stateMachine: object & Partial<ScanServerFactory> } = options
@@ -77,6 +77,7 @@ type AnyScanOptions<C, R> = ScanRaftOptions<C, unknown, R, C, unknown>
 const hasScanMachine = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>): options is AnyScanOptions<C, R> =>
   isScanMachine(options.stateMachine)
 
+/** Makes a server without a scan. If the wiring names no owner of the data, the options say who owns it. */
 const createPlainServer = <C, R>(options: RaftOptions<C, R>, wiring: Wiring): Raft<C, R> =>
   serverOf(
     options,
@@ -87,6 +88,6 @@ const createPlainServer = <C, R>(options: RaftOptions<C, R>, wiring: Wiring): Ra
     },
   )
 
-/** The server of a store, which has its state in memory and gives a `step`. */
+/** Makes the server of a store. A store keeps its state in memory, and passes its own `step`. */
 export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>, wiring: Wiring): Raft<Uint8Array, R> =>
   serverOf(options, wiring, { locateState: inMemory, statesForUsers: identity })

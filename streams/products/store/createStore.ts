@@ -47,11 +47,11 @@ export interface Store<S, Type extends string = string>
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
-  /** Emits why the server has stopped, and completes; replays. */
+  /** Emits why the server has stopped, and completes. A late subscriber gets the reason too. */
   readonly stopped$: Observable<StopReason>
   /**
-   * Emits an alarm when the states of the servers differ, and null when it ends (docs/conditions.md#hash-checks);
-   * replays the last. Without a subscriber, an alarm is shown on the console.
+   * Emits an alarm when the states of the servers differ, and null when it ends (docs/conditions.md#hash-checks).
+   * A new subscriber gets the last value. Without a subscriber, the store shows an alarm on the console.
    */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
   /**
@@ -80,10 +80,10 @@ export interface Store<S, Type extends string = string>
   /** Dispatches a command, and ignores the index that `commands.map(store.dispatch)` passes. */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
-   * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer
-   * has the next one, and where a migration replaces the state, the whole state comes. `for await` reads at its own
-   * pace, without a buffer. It completes only when the server is closed or killed, and fails with a `ChangesError`.
-   * Without `fromNow`, it throws `InvalidOption` if `after` is not a position.
+   * Emits every command after a position, once and in order, with its patches and the state after it. The stream emits
+   * the whole state if the log no longer has the next command, or if a migration replaces the state. `for await` reads
+   * at its own pace, without a buffer. The stream completes only when the server is closed or killed, and its error is
+   * a `ChangesError`. Without `fromNow`, the call throws `InvalidOption` if `after` is not a position.
    */
   changes(options?: ChangesOptions): IterableObservable<TimedChange<S>>
 }
@@ -160,7 +160,7 @@ interface Parts {
   readonly commands: Commands
 }
 
-/** The two requests on which all else is built: get an entry into the log, and wait until the state is current. */
+/** All other parts build on two requests: one gets an entry into the log, and one waits until the state is current. */
 const requestsOf = ({ raft, machine, writes }: ReplicatedStore): CatchUp =>
   watchCatchUp({
     execute: writes.executorOf(raft),
@@ -231,13 +231,13 @@ const jobsOf = ({ resolved, replicated, requests, versions }: Parts): Jobs =>
     execute: requests.execute,
   })
 
-/** The work begins after a read, which also waits for a snapshot that is being read, and for an activation. */
+/** A leader's work begins after a read, which also waits for a snapshot that is being read, and for an activation. */
 const whileLeadingOf = ({ resolved: { scheduler }, replicated: { raft, state$, work }, versions }: Parts): WhileLeading['whileLeading'] => {
   const term$ = awaitReadIndex({ readIndex: versions.readIndex, scheduler }).pipe(map(() => state$.current!.currentTerm))
   return whileLeadingAt(raft.role$, work, term$, scheduler)
 }
 
-/** `store.raft`. The store's own parts use the plain server. */
+/** Users get this server as `store.raft`, whose `close` closes the store. The store's parts use the plain server. */
 const raftForUsers = ({ raft }: ReplicatedStore, { beginClose }: StoreClosing): typeof raft => ({
   ...raft,
   close: beginClose,
