@@ -78,6 +78,7 @@ it('a call with explicit types may take a draft, or reply', () => {
   type Fixed = { readonly all: readonly number[] }
   const drafted = scanMachine<Fixed, number>((draft: Draft<Fixed>, n) => void draft.all.push(n), { all: [] })
   typesOf(drafted).is<Fixed>(true)
+  expect(drafted.seed()).toEqual({ all: [] })
   const replying = scanMachine<number, number>((sum, n) => (n < 0 ? decline('negative') : sum + n), 0)
   typesOf(replying).is<number, unknown, unknown>(true)
 })
