@@ -12,7 +12,8 @@ import { applied as appliedSink, type AppliedOptions, type Result } from '../str
 import type { Applied, ApplyMsg, StateMachine } from '../streams/stateMachine/stateMachine.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
 import type { Snapshot } from '../streams/storage/storage.js'
-import { inVirtualTime, marblesWith } from '../streams/testing/marbles.js'
+import { inVirtualTime } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { apply, restore } from './effects.js'
 import { newServer } from './servers.js'
 

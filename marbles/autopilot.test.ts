@@ -10,7 +10,7 @@ import { changesOf } from '../streams/base/rx/hotInternals.js'
 import { Events } from '../streams/replica/autopilot/events.js'
 import { autopilotLoop, type Drivers } from '../streams/replica/autopilot/loop.js'
 import type { MarbleHelpers } from '../streams/testing.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { addressOf, directoryOf, emptyStatus, founding, servers, settings, statusWithData } from '../test/raft/autopilot/samples.js'
 import { n1, n2, n3, n4 } from '../test/raft/servers.js'
 

@@ -2,7 +2,7 @@ import { describe, it } from '@jest/globals'
 import { type Incarnation, logIndex, messageSeq, nodeId, term } from '../src/raft/ids.js'
 import type { Message } from '../src/raft/messages.js'
 import { inbound, type LinkEnds } from '../streams/network/inbound.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { encodeMessage } from '../streams/wire/message.js'
 
 const marbles = marblesWith(it)

@@ -2,7 +2,7 @@ import { it } from '@jest/globals'
 import { map } from 'rxjs'
 import { logIndex, term } from '../src/raft/ids.js'
 import { MachineInput } from '../streams/sinks/machineInput.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 
 const marbles = marblesWith(it)
 

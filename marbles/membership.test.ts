@@ -7,7 +7,7 @@ import { type Simple, votersOnly } from '../src/raft/state/configuration.js'
 import type { Server } from '../src/raft/state/server.js'
 import { membership } from '../streams/sinks/membership.js'
 import type { MembershipProgress } from '../streams/sinks/membershipProgress.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { after, newServer, started, timedOut } from './servers.js'
 
 const marbles = marblesWith(it)

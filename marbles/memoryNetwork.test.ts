@@ -4,7 +4,7 @@ import { messageSeq, nodeId, term } from '../src/raft/ids.js'
 import type { Message } from '../src/raft/messages.js'
 import { memoryNetwork } from '../streams/network/memory/memoryNetwork.js'
 import type { Network, NetworkEvent } from '../streams/network/network.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 
 const marbles = marblesWith(it)
 

@@ -10,7 +10,7 @@ import { electionTimer } from '../streams/sinks/electionTimer.js'
 import type { ProposalEvent } from '../streams/sinks/proposal.js'
 import { proposals, type ProposalsOptions } from '../streams/sinks/proposals.js'
 import { raft } from '../streams/loop/raft.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { newServer } from './servers.js'
 
 const marbles = marblesWith(it)

@@ -25,7 +25,7 @@ import type { Network, Rejected } from '../streams/network/network.js'
 import { raft, type RaftSinks } from '../streams/loop/raft.js'
 import type { Inspection } from '../streams/loop/run.js'
 import { type Sink, sinkOf } from '../streams/loop/sink.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { newServer, timedOut } from './servers.js'
 
 const marbles = marblesWith(it)

@@ -5,7 +5,7 @@ import type { RaftEvent } from '../src/raft/event.js'
 import { logIndex } from '../src/raft/ids.js'
 import type { Server } from '../src/raft/state/server.js'
 import { reads } from '../streams/sinks/reads.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { newServer } from './servers.js'
 
 const marbles = marblesWith(it)

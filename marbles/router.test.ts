@@ -2,7 +2,7 @@ import { it } from '@jest/globals'
 import { Subject } from 'rxjs'
 import { messageTo } from '../src/raft/beside/messages.js'
 import { router } from '../streams/loop/router.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { appendEntries, follower, n1, n2, preVote, received } from '../test/raft/servers.js'
 
 const marbles = marblesWith(it)

@@ -7,7 +7,7 @@ import { term } from '../src/raft/ids.js'
 import { printEffect } from '../src/raft/print.js'
 import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
 import { run } from '../streams/loop/run.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { after, heartbeatDue, newServer, persistedEvent, started, timedOut } from './servers.js'
 
 const marbles = marblesWith(it)

@@ -8,7 +8,7 @@ import type { Snapshots } from '../src/raft/state/snapshots.js'
 import type { Server } from '../src/raft/state/server.js'
 import { snapshotPolicy, type SnapshotPolicyOptions } from '../streams/sinks/snapshotPolicy.js'
 import type { Snapshot } from '../streams/storage/storage.js'
-import { marblesWith } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { newServer } from './servers.js'
 
 const marbles = marblesWith(it)

@@ -4,7 +4,8 @@ import { nodeId, snapshotRef } from '../src/raft/ids.js'
 import type { RaftEvent } from '../src/raft/event.js'
 import { type SnapshotCheck, type SnapshotEffect, snapshotStore } from '../streams/storage/snapshotStore.js'
 import type { SnapshotStorage } from '../streams/storage/storage.js'
-import { inVirtualTime, marblesWith } from '../streams/testing/marbles.js'
+import { inVirtualTime } from '../streams/testing/marbles.js'
+import { marblesWith } from './marblesWith.js'
 import { piece } from './effects.js'
 
 const marbles = marblesWith(it)

@@ -1,3 +1,4 @@
+import type { SchedulerLike } from 'rxjs'
 import { isOfScan } from '../../src/dataKind.js'
 import { withAdded } from '../../src/scan/marks.js'
 import { stateIn } from '../../src/scan/snapshot.js'
@@ -8,7 +9,7 @@ import { ServerStates } from '../server/life/majorChanges.js'
 import { whenReplayed } from '../server/life/replayed.js'
 import type { RaftOptions } from '../server/options/options.js'
 import type { Raft } from '../server/contract/raftServer.js'
-import type { ScanRaftOptions, ScanServer, ScanTestWiring } from '../server/scanRaft.js'
+import type { ScanMembers, ScanRaftOptions, ScanServer, ScanTestWiring } from '../server/scanRaft.js'
 import type { MakeRaft, Wiring } from '../server/contract/wiring.js'
 import { hasBounds } from '../sinks/snapshotPolicy.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
@@ -19,12 +20,19 @@ import { KeyedCalls } from './keyedCalls.js'
 import { keyMetricsOf } from '../server/machine/leaderKeys.js'
 import type { MachineOutcome } from './outcome.js'
 import { outcomesOf } from './outcomes.js'
-import { logReadability, unreadableCondition, unwritableCondition } from './readability.js'
+import { logReadability, readableState, unreadableCondition, unwritableCondition, whyUnreadable } from './readability.js'
 import { readWithoutKeys } from './readWithoutKeys.js'
 import { type JudgedEntry, RunningScan } from './runningScan.js'
 import { PendingProposals, scanClients } from './scanClients.js'
 import { type ScanConfig, scanConfigOf } from './scanConfig.js'
-import { scanMembers } from './scanMembers.js'
+import { fn } from '../../src/options/checks.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import type { LogIndex } from '../../src/raft/ids.js'
+import { signalIn, type WaitOptions } from '../base/abort.js'
+import { StatesObservable } from '../base/rx/states.js'
+import { readNames, type ReadOptions } from '../sinks/reads.js'
+import { liveOf, type LiveScan } from './live.js'
+import { type PlainProposal, ScanProposal } from './scanProposal.js'
 
 /** Makes the server of a `scanMachine` from a plain one. Each part is made from the parts above it. */
 export const createScanServer = <C, S, R>(
@@ -115,3 +123,31 @@ const connect = (raft: Pick<Raft, 'role$'>, config: ScanConfig, { scan, keyedCal
   raft.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
   raft.role$.subscribe({ complete: keyedCalls.stop })
 }
+
+type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
+  Record<'read$' | 'propose' | 'snapshot', unknown> & {
+    /** No public type has it: only the answers to the command line read it. */
+    readonly live?: LiveScan
+  }
+
+/** The members that a scan adds to a plain server, or replaces. */
+const scanMembers = <C>(raft: Raft<C, MachineOutcome>, scan: RunningScan, scheduler: SchedulerLike): Members => ({
+  value$: new StatesObservable(scan.value$, { scheduler }),
+  readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, readNames), waitsForLeader: true }),
+  read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
+    fn('read', read)
+    return raft.read$((index) => {
+      readableState(scan)
+      return read(index)
+    }, how)
+  },
+  // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
+  propose: (command: C, how?: WaitOptions & { readonly idempotencyKey?: unknown }) =>
+    // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- each call of a server is one
+    new ScanProposal(raft.propose(command, how) as PlainProposal<unknown>, how?.idempotencyKey !== undefined),
+  snapshot: () => {
+    throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')
+  },
+  whyUnreadable: () => whyUnreadable(scan),
+  live: liveOf(scan),
+})

@@ -21,9 +21,3 @@ export const inVirtualTime = (run: (helpers: MarbleHelpers) => void): void => {
   })
   scheduler.run((helpers) => synchronous('run', run)({ ...helpers, scheduler }))
 }
-
-/** Marble tests for any test runner: give it the `it` or `test` of jest, vitest, mocha or `node:test`. */
-export const marblesWith =
-  (it: (title: string, test: () => void) => unknown) =>
-  (title: string, run: (helpers: MarbleHelpers) => void): void =>
-    void it(title, () => inVirtualTime(run))

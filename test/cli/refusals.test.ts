@@ -5,7 +5,7 @@ import { reduce } from '../../cli/view/reduce.js'
 import { type Refusal, refusals } from '../../streams/products/kv/eventLog/refusals.js'
 import { viewEventsOf } from '../../cli/view/serverEvents.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { marblesWith } from '../../streams/testing/marbles.js'
+import { marblesWith } from '../../marbles/marblesWith.js'
 import { seen } from '../server/cluster.js'
 
 const marbles = marblesWith(it)

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { filter, firstValueFrom, lastValueFrom } from 'rxjs'
-import { tuned } from '../../streams/server/options/options.js'
+import { resolveTuning } from '../../streams/server/options/options.js'
 import { defaultSnapshots } from '../../streams/sinks/snapshotPolicy.js'
 import { server } from './example.js'
 
@@ -24,7 +24,7 @@ it('and its sum is right, and its log short', async () => {
 
 it('the page on options names the bounds of snapshots with their defaults', () => {
   const page = read('docs/options.md')
-  expect(page).toContain(`| \`maxSnapshotChunkBytes\` | ${tuned({}).maxSnapshotChunkBytes >> 20} MiB |`)
+  expect(page).toContain(`| \`maxSnapshotChunkBytes\` | ${resolveTuning({}).maxSnapshotChunkBytes >> 20} MiB |`)
   const { everyEntries, everyBytes } = defaultSnapshots
   expect(page).toContain(
     `| \`snapshots.everyEntries\`, \`snapshots.everyBytes\` | ${everyEntries.toLocaleString('en')}, ${everyBytes >> 20} MiB |`,

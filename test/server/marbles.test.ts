@@ -5,7 +5,8 @@ import { commandEntry } from '../../src/raft/state/entry.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import type { MarbleHelpers } from '../../streams/testing.js'
-import { inVirtualTime, marblesWith } from '../../streams/testing/marbles.js'
+import { inVirtualTime } from '../../streams/testing/marbles.js'
+import { marblesWith } from '../../marbles/marblesWith.js'
 
 const complaint = (run: (helpers: MarbleHelpers) => void): string => {
   try {

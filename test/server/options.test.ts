@@ -3,13 +3,13 @@ import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
 import { createRaft } from '../../streams/server/createRaft.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { defaultTuning, tuned, type Tuning } from '../../streams/server/options/options.js'
+import { defaultTuning, resolveTuning, type Tuning } from '../../streams/server/options/options.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { alone, type Options, story } from './cluster.js'
 
 const invalid = (options: object): unknown => {
   try {
-    return tuned(options)
+    return resolveTuning(options)
   } catch (error) {
     return error
   }
@@ -33,7 +33,7 @@ describe('an invalid option is refused, with its name and the rule', () => {
   })
 
   it('electionPriority', () => {
-    for (const value of [0, 100]) expect(tuned({ electionPriority: value })).toMatchObject({ electionPriority: value })
+    for (const value of [0, 100]) expect(resolveTuning({ electionPriority: value })).toMatchObject({ electionPriority: value })
     for (const value of [-1, 101, 0.5, '5'])
       expect(invalid({ electionPriority: value })).toMatchObject({
         option: 'electionPriority',
@@ -56,7 +56,7 @@ describe('an invalid option is refused, with its name and the rule', () => {
   })
 
   it('electionTimeoutMs may be one value; heartbeatMs must be below it', () => {
-    expect(tuned({ electionTimeoutMs: { min: 300, max: 300 }, heartbeatMs: 299 })).toMatchObject({ heartbeatMs: 299 })
+    expect(resolveTuning({ electionTimeoutMs: { min: 300, max: 300 }, heartbeatMs: 299 })).toMatchObject({ heartbeatMs: 299 })
     expect(invalid({ electionTimeoutMs: { min: 300, max: 300 }, heartbeatMs: 300 })).toMatchObject({
       option: 'heartbeatMs',
       message: 'heartbeatMs: must be below electionTimeoutMs.min (300), or every heartbeat comes too late (§5.6)',
@@ -66,7 +66,7 @@ describe('an invalid option is refused, with its name and the rule', () => {
   it.each(['maxUncommittedBytes', 'maxLogBytes'] as const)(
     'maxCommandBytes: a command for which %s never has room would be Overloaded forever',
     (limit) => {
-      expect(tuned({ maxCommandBytes: 100, [limit]: 100 })).toMatchObject({ maxCommandBytes: 100 })
+      expect(resolveTuning({ maxCommandBytes: 100, [limit]: 100 })).toMatchObject({ maxCommandBytes: 100 })
       expect(invalid({ maxCommandBytes: 101, [limit]: 100 })).toMatchObject({
         option: 'maxCommandBytes',
         message: `maxCommandBytes: must be at most ${limit} (100), or there is never room for the longest command`,
@@ -75,13 +75,13 @@ describe('an invalid option is refused, with its name and the rule', () => {
   )
 
   it('maxEntriesPerMessage: the others must be able to read it', () => {
-    expect(tuned({ maxEntriesPerMessage: 1 << 14 })).toMatchObject({ maxEntriesPerMessage: 1 << 14 })
+    expect(resolveTuning({ maxEntriesPerMessage: 1 << 14 })).toMatchObject({ maxEntriesPerMessage: 1 << 14 })
     expect(invalid({ maxEntriesPerMessage: (1 << 14) + 1 })).toMatchObject({ option: 'maxEntriesPerMessage' })
   })
 
   it('leases: a drift from 0 to below 1, and only with checkQuorum', () => {
-    for (const maxClockDrift of [0, 0.5]) expect(tuned({ leases: { maxClockDrift } })).toMatchObject({ leases: { maxClockDrift } })
-    expect(tuned({ leases: null, checkQuorum: false })).toMatchObject({ leases: null })
+    for (const maxClockDrift of [0, 0.5]) expect(resolveTuning({ leases: { maxClockDrift } })).toMatchObject({ leases: { maxClockDrift } })
+    expect(resolveTuning({ leases: null, checkQuorum: false })).toMatchObject({ leases: null })
     for (const maxClockDrift of [-0.1, 1, Number.NaN, '0', undefined])
       expect(invalid({ leases: { maxClockDrift } })).toMatchObject({
         option: 'leases',
@@ -122,8 +122,8 @@ describe('an invalid option is refused, with its name and the rule', () => {
 })
 
 it('an option that is missing or undefined has its default', () => {
-  expect(tuned({})).toEqual(defaultTuning)
-  expect(tuned({ heartbeatMs: undefined, maxProposals: 7 } as object)).toEqual({ ...defaultTuning, maxProposals: 7 })
+  expect(resolveTuning({})).toEqual(defaultTuning)
+  expect(resolveTuning({ heartbeatMs: undefined, maxProposals: 7 } as object)).toEqual({ ...defaultTuning, maxProposals: 7 })
 })
 
 describe('the bounds that a proposal meets, at the limit and one beyond', () => {

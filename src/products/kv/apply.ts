@@ -17,14 +17,14 @@ import { givingUp } from './giveUp.js'
 import type { KeyChange } from './keyValue.js'
 import { grantLease, noteLeases, revokingLease } from './leases.js'
 import type { RevokeLease } from './leaseCommands.js'
-import { setLimits } from './limitChanges.js'
-import { openRequest } from './requestCodec.js'
+import type { BeginLimits, SetLimits } from './limitCommands.js'
 import { isAnswer, type KvResult } from './result.js'
+import { commit, type Draft, fork, type KvStore, rollingBack, seal } from './store.js'
+import { openRequest } from './requestCodec.js'
 import { elsewhere } from './shard.js'
 import type { GiveUp } from './shardCommands.js'
 import { admit, expire, register, remember } from '../service/sessions.js'
 import { atOnce, type TimeSliced, valuesIn } from '../../timeSlices.js'
-import { commit, type Draft, fork, rollingBack, seal, type KvStore } from './store.js'
 import { comparingAndSetting, perform, performing } from './txn.js'
 
 /** A committed log entry that holds a command. */
@@ -191,4 +191,13 @@ const resultOf = (draft: Draft, index: number, command: Exclude<KvCommand, Long 
     default:
       return perform(draft, command)
   }
+}
+
+const setLimits = (draft: Draft, { _tag, limits }: SetLimits | BeginLimits): KvResult => {
+  const isAsked = _tag === 'SetLimits' ? Object.keys(limits).length > 0 : !draft.areLimitsSet
+  if (isAsked) {
+    draft.limits = { ...draft.limits, ...limits }
+    draft.areLimitsSet = true
+  }
+  return { _tag: 'LimitsSet', revision: draft.revision, limits: draft.limits }
 }

@@ -1,5 +1,4 @@
-import type { either } from 'fp-ts'
-import { type BadBytes, KvReader, Writer } from './bytes.js'
+import { Writer } from './bytes.js'
 import { authRefusalCodec } from './auth/codec.js'
 import {
   array,
@@ -80,10 +79,4 @@ export const encodeResult = (result: KvResult): Uint8Array => {
   const writer = new Writer()
   resultCodec.write(writer, result)
   return writer.take()
-}
-
-/** The result in these bytes, or what is wrong with them. It never throws. */
-export const decodeResult = (bytes: Uint8Array): either.Either<BadBytes, KvResult> => {
-  const reader = new KvReader(bytes)
-  return reader.done(resultCodec.read(reader))
 }

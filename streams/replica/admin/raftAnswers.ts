@@ -12,12 +12,15 @@ import { transferSentence } from '../../sinks/leadershipTransfer.js'
 import { isInFlight, membershipFailure } from '../../sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
 import type { AdminHandler, Answers, Caller } from './answers.js'
-import { commandsVersionOf } from './commandsVersion.js'
+import { namesText } from '../../../src/raft/autopilot/status.js'
+import { versionsOfAll } from '../../../src/raft/rules/versions.js'
+import { membersOf, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import { type LeaderDraft, leads, type Server } from '../../../src/raft/state/server.js'
+import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
 import { follow } from './follow.js'
 import { keepLastErrors } from './lastErrors.js'
 import { scanLines, thrownInScan } from './lines.js'
 import { scanNotation } from './notations.js'
-import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
 import { showState, type StateAt } from './showState.js'
 
 /** A replica, as the command line needs it. */
@@ -181,4 +184,20 @@ const backingUp = (replica: Administered): AdminHandler<'Backup'> => {
       isRunning = false
     }
   }
+}
+
+/** The `stateMachineVersion` in force at `openRaft`. Only the leader knows who holds the next one back. */
+const commandsVersionOf = (server: Server): Pick<Status, 'version' | 'activation'> => {
+  const { configuration } = server.log
+  const version = stateMachineVersionOf(server.log.configurationAt(server.commitIndex))
+  return { version: membersOf(configuration).length === 0 ? null : version, activation: leads(server) ? waitOf(server, version) : null }
+}
+
+const waitOf = (leader: LeaderDraft, inForce: number): Status['activation'] => {
+  const versions = versionsOfAll(leader).map(({ stateMachineVersion = 1 }) => stateMachineVersion)
+  const newest = Math.max(...versions)
+  const members = membersOf(leader.log.configuration).flatMap(({ id }, i) => (versions[i]! < newest ? id : []))
+  if (newest <= inForce || members.length === 0) return null
+  const message = `stateMachineVersion ${newest} waits for ${namesText(members)}: start the new code there. Version ${inForce} stays in force, so you can still roll back.`
+  return { _tag: 'Waiting', members, message }
 }

@@ -148,7 +148,7 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
-export const tuned = (options: Partial<Tuning>): Tuning => tuningIn(known(options, namesIn(defaultTuning)))
+export const resolveTuning = (options: Partial<Tuning>): Tuning => tuningIn(known(options, namesIn(defaultTuning)))
 
 /** The same for options that have other names too. */
 export const tuningIn = (options: Partial<Tuning>): Tuning => {

@@ -9,12 +9,15 @@ import {
   map,
   merge,
   mergeMap,
+  type MonoTypeOperatorFunction,
   Observable,
+  type Observer,
   of,
   repeat,
   ReplaySubject,
   type SchedulerLike,
   takeUntil,
+  throwError,
   timer,
 } from 'rxjs'
 import type { Recovered } from '../../../src/raft/state/server.js'
@@ -22,7 +25,7 @@ import { refuse } from '../refuse.js'
 import { givingUp, type RetryingStorage } from '../runningStorage.js'
 import type { OpenStorage } from '../storage.js'
 import { failIfDeleted } from './deletion.js'
-import { storageError } from './errors.js'
+import { isFull, storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { presentFormat } from './formats.js'
 import { type Handles, handlesOn } from './handles.js'
@@ -38,7 +41,7 @@ import { raiseFormat } from './raiseFormat.js'
 import { type Found, recover } from './recover.js'
 import { snapshotAgainMs, waitingForSpace, writeAgainMs } from './freeSpace.js'
 import { randomHex } from './randomHex.js'
-import { retriesOf } from './retries.js'
+import type { Calls } from './calls.js'
 import { serialQueues } from './serialQueue.js'
 import { SnapshotFiles } from './snapshotFiles.js'
 import { Writer } from './writer.js'
@@ -253,4 +256,26 @@ const checkOwner = (
   return found === group
     ? EMPTY
     : wrong(`holds group ${found}, and it was opened for group ${group}. Open the data directory that it lies in.`)
+}
+
+/** Ends the retries of an open disk: those that wait for space, and those that wait for a file descriptor. */
+interface Retries {
+  readonly stop: () => void
+  /** Also stops the retries. Such a write was not acknowledged, so giving it up does not fail the closing server. */
+  readonly givingUp: MonoTypeOperatorFunction<unknown>
+}
+
+/** The waits for space end when `closing$` emits. */
+const retriesOf = (calls: Calls, closing$: Observer<null>): Retries => {
+  const stop = (): void => {
+    closing$.next(null)
+    calls.stopWaiting()
+  }
+  return {
+    stop,
+    givingUp: (write$) => {
+      stop()
+      return write$.pipe(catchError((error: unknown) => (isFull(error) || calls.hasGivenUp ? EMPTY : throwError(() => error))))
+    },
+  }
 }

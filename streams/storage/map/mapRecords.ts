@@ -31,9 +31,8 @@ import type { RecordRange, Records, RecordWrite } from '../records/records.js'
 import { drawnName } from '../records/recordsStorage.js'
 import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
-import { batchOf, keyInMap, rangeInMap } from './batch.js'
+import type { KeyRange, MapBatch, MapRow, OrderedMap } from './orderedMap.js'
 import { changedBytes, failingAs, takenOver, unreadable, unwritten } from './errors.js'
-import type { KeyRange, MapRow, OrderedMap } from './orderedMap.js'
 
 /*
  * A database's lock can end while its process lives. So nothing rests on a lock: each opening draws a run, and a batch
@@ -172,4 +171,24 @@ const isRow = (row: unknown): row is MapRow => canHaveMembers(row) && typeof row
 const valuesIn = (rows: unknown): ReadonlyArray<Uint8Array> => {
   if (!Array.isArray(rows) || !rows.every(isRow)) throw new TypeError('`read` must return an array of { key: string, value: Uint8Array }')
   return rows.toSorted((a, b) => byCodeUnit(a.key, b.key)).map(({ value }) => new Uint8Array(value))
+}
+
+/** The key of a record in a map. Collations ignore spaces and signs, or order them in ways of their own. */
+const keyInMap = (key: string): string => key.replaceAll(' ', '').replace('~', 'z')
+
+const rangeInMap = ({ from, to }: RecordRange): KeyRange => ({ from: keyInMap(from), to: keyInMap(to) })
+
+/** Changes that follow each other, as removals and then rows. So a map needs only one statement for each of the two. */
+const batchOf = (changes: ReadonlyArray<RecordWrite>): Pick<MapBatch, 'remove' | 'put'> => {
+  const remove: KeyRange[] = []
+  const rows = new Map<string, Uint8Array>()
+  for (const change of changes) {
+    if (change._tag === 'Put') rows.set(keyInMap(change.key), change.record)
+    else {
+      const range = rangeInMap(change.range)
+      remove.push(range)
+      for (const key of rows.keys()) if (range.from <= key && key < range.to) rows.delete(key)
+    }
+  }
+  return { remove, put: Array.from(rows, ([key, value]) => ({ key, value })) }
 }

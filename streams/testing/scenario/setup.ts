@@ -1,6 +1,6 @@
 import { byCodeUnit, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
-import { defaultTuning, tuned, type Tuning } from '../../server/options/options.js'
+import { defaultTuning, resolveTuning, type Tuning } from '../../server/options/options.js'
 import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
 import { type Lists, listsIn } from './lists.js'
@@ -80,7 +80,7 @@ const tuningOf = (words: ReadonlyArray<string>, columnMs: number): Tuning => {
     heartbeatMs: 3 * columnMs,
   }
   const settings = words.filter((word) => word !== 'defaults')
-  return tuned({ ...(words.includes('defaults') ? {} : figure2), ...settingsIn(settings, defaultTuning) })
+  return resolveTuning({ ...(words.includes('defaults') ? {} : figure2), ...settingsIn(settings, defaultTuning) })
 }
 
 /** The forms of the names of given rows. All others are results. */

@@ -6,7 +6,6 @@ import { fresh, restart } from '../../../src/raft/state/server.js'
 import type { Settings } from '../../../src/raft/settings.js'
 import { type MoveKind, pack, type SearchBounds, unpack, type Used } from './bounds.js'
 import { Canonical, sort, type StateNumbers } from './canonical.js'
-import { eachLoss } from './loss.js'
 import type { Outlook } from './spent.js'
 import { type HostOptions, stepHost } from './hostStep.js'
 import { type MoveOutcome, Tables } from './tables.js'
@@ -227,3 +226,25 @@ const shorten = (numbers: number[], length: number): void => {
 const none: ReadonlyArray<number> = []
 
 export const isViolation = (error: unknown): error is InvariantViolation => error instanceof InvariantViolation
+
+/**
+ * Calls `visit` with every different way to lose `count` of these messages. It gets the kept ones and the lost ones.
+ */
+const eachLoss = (
+  messages: ReadonlyArray<number>,
+  count: number,
+  visit: (kept: ReadonlyArray<number>, lost: ReadonlyArray<number>) => void,
+): void => {
+  const ordered = [...messages].sort((a, b) => a - b)
+  const choose = (from: number, kept: ReadonlyArray<number>, lost: ReadonlyArray<number>): void => {
+    if (lost.length === count) visit([...kept, ...ordered.slice(from)], lost)
+    if (lost.length === count || from === ordered.length) return
+    const message = ordered[from]!
+    choose(from + 1, kept, [...lost, message])
+    // Of equal messages, lose the first ones: any other choice leaves the same messages.
+    let equal = from + 1
+    while (ordered[equal] === message) equal++
+    choose(equal, [...kept, ...ordered.slice(from, equal)], lost)
+  }
+  choose(0, [], [])
+}

@@ -1,7 +1,7 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { fn, optional } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
-import { tuned } from '../../server/options/options.js'
+import { resolveTuning } from '../../server/options/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'
 import type { PlannedRound } from './plan.js'
@@ -57,7 +57,7 @@ export const checkOptions = (seed: number, options: SimulateOptions & { readonly
   }
   if (plan !== undefined && !isPlan(plan))
     throw new InvalidOption('plan', 'must be the plan of a result: rounds with chaosMs and known faults')
-  tuned(tuning)
+  resolveTuning(tuning)
 }
 
 /** Throws `InvalidOption` if a workload lacks what it must have. */

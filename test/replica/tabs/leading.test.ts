@@ -5,7 +5,7 @@ import { type Configuration, votersOnly } from '../../../src/raft/state/configur
 import { changeFor, leading, successorOf, type TabRaft } from '../../../streams/replica/tabs/leading.js'
 import type { Tabs } from '../../../streams/replica/tabs/presence.js'
 import type { MarbleHelpers } from '../../../streams/testing.js'
-import { marblesWith } from '../../../streams/testing/marbles.js'
+import { marblesWith } from '../../../marbles/marblesWith.js'
 
 const voters = (...ids: ReadonlyArray<string>) => votersOnly(ids.map(nodeId))
 

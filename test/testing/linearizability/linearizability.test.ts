@@ -8,7 +8,7 @@ import {
   linearizable,
   type Model,
 } from '../../../streams/testing.js'
-import { marblesWith } from '../../../streams/testing/marbles.js'
+import { marblesWith } from '../../../marbles/marblesWith.js'
 import { append, cas, get, isLegal, type KvOperation, legal, mutated, put, remove } from '../histories.js'
 
 const { print } = keyValueModel

@@ -1,7 +1,9 @@
 import { either } from 'fp-ts'
+import { isDraft, isDraftable } from 'immer'
 import { isCloneError } from '../../../values/cloneAdvice.js'
 import type { WithCloneInput } from '../../../values/tableInternals.js'
-import { withoutDrafts } from './withoutDrafts.js'
+import { currentOf } from '../../../values/current.js'
+import { isRecord } from '../../../values/state.js'
 import { GivenRows, type RunPurpose } from './givenRows.js'
 import { Suspects } from './looseRows.js'
 
@@ -102,3 +104,11 @@ export class Runs {
 }
 
 const none: ReadonlySet<object> = new Set()
+
+/** The value with the current value of each draft in it, so that the engine can clone it. */
+const withoutDrafts = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null || !isDraftable(value)) return value
+  if (isDraft(value)) return currentOf(value)
+  if (Array.isArray(value)) return value.map(withoutDrafts)
+  return isRecord(value) ? Object.fromEntries(Object.entries(value).map(([key, part]) => [key, withoutDrafts(part)])) : value
+}

@@ -7,11 +7,13 @@ import { groupOnDisk } from '../../../storage/disk/holdings.js'
 import { stateDirectory } from '../../../storage/disk/layout.js'
 import { lastly } from '../../../storage/disk/lastly.js'
 import type { HostStorage } from '../../../storage/hostStorage.js'
-import type { StorageError } from '../../../storage/storage.js'
+import type { OpenStorage, StorageError } from '../../../storage/storage.js'
 import type { OnChecked, StateSummary } from './checkFile.js'
 import { Damage, unreadable } from './damage.js'
 import { checkState } from './stateFiles.js'
-import { wasOutvoted } from './storedCheck.js'
+import { isOutvoted } from '../../../../src/products/service/hashCheck/hashCheck.js'
+import { hashCheckIn } from '../../../../src/products/kv/snapshot.js'
+import type { Identity } from '../../../storage/disk/identity.js'
 
 /** The state of a server whose log is whole. */
 export interface StateBesideLog {
@@ -63,3 +65,20 @@ const reaches =
     found !== null && found.index >= index
       ? either.right(found)
       : either.left(unreadable(directory, new Damage(`it ends with entry ${found?.index ?? 0}, and the log begins after ${index}`)))
+
+/** The hash check stands at the beginning of a snapshot. */
+const beginningBytes = 1 << 20
+
+/** True if a replica that does not run was outvoted: its state on the disk says so, or else its snapshot. */
+const wasOutvoted = (
+  { identity, recovered, snapshots }: Pick<OpenStorage, 'recovered' | 'snapshots'> & { readonly identity: Identity },
+  found: either.Either<unknown, StateSummary | null>,
+): Observable<boolean> => {
+  const state = either.isRight(found) ? found.right : null
+  const { snapshot, incarnation = null } = recovered
+  const check$ =
+    state !== null || snapshot === null
+      ? of(state?.hashCheck ?? null)
+      : from(snapshots.read(snapshot.ref, 0, beginningBytes)).pipe(map(hashCheckIn))
+  return check$.pipe(map((check) => isOutvoted(check, { id: identity.id, incarnation })))
+}

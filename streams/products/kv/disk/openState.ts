@@ -18,7 +18,6 @@ import { inTimeSlices } from '../../../stateMachine/inTimeSlices.js'
 import { discarded } from '../server/images.js'
 import type { KvStateOptions } from '../server/state.js'
 import { unfit } from '../server/storeSnapshots.js'
-import { batchFrom } from './commandBatch.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
 import { Defragmenter } from './defragmenter.js'
 import type { Pinned } from './engineFile.js'
@@ -460,4 +459,14 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     store$.next(beginLayer(store))
     return moment
   }
+}
+
+/** The commands that are applied before other work gets a turn. Each key in them may wait for a page of the disk. */
+const commandsPerBatch = 32
+const bytesPerBatch = 16 << 10
+
+/** The next batch. It has at least one command. */
+const batchFrom = (commands: ReadonlyArray<ApplyMsg>, first: number): ReadonlyArray<ApplyMsg> => {
+  let bytes = 0
+  return commands.slice(first, first + commandsPerBatch).filter(({ command }, i) => (bytes += command.length) <= bytesPerBatch || i === 0)
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { map, mergeMap, type Observable, of } from 'rxjs'
+import { either } from 'fp-ts'
 import type { HttpAnswer } from '../../../base/http/answer.js'
 import { allowOrigin, preflightAnswer } from '../../../base/http/cors.js'
 import { refusedBySender } from '../../../base/http/hosts.js'
@@ -10,10 +11,12 @@ import type { HttpContext, TimedMethod } from './httpContext.js'
 import { refusedIfOutvoted } from './outvoted.js'
 import { isProbe } from './ready.js'
 import { noLeader } from './refused.js'
-import { refusedByRights, refusedCaller, tokenIn } from './rights.js'
+import { answerTo, refusedByRights, refusedCaller, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
-import { refusedScraper, scraperOf } from './scraper.js'
+import { wallNowOf } from '../../../base/time/clock.js'
+import { logIn, type Login } from '../auth/logIn.js'
+import { withoutToken } from './users.js'
 import { subscribeFor } from '../../../base/http/requestScope.js'
 
 /** Answers any request. Without `dashboard`, its paths are unknown. */
@@ -61,4 +64,27 @@ const timeAnswer = ({ options: { scheduler }, counted }: HttpContext, { method }
   if (times === undefined) return
   const at = scheduler.now()
   res.once('finish', () => times.add(scheduler.now() - at))
+}
+
+/*
+ * Prometheus cannot log in, and a token of the store expires. So `/metrics` also takes a name and a password (RFC
+ * 7617). They are checked here and need no leader, because metrics matter most during an outage.
+ */
+
+/** The name and the password of a request for the metrics; null if it is none, or has none. */
+const scraperOf = ({ route, req }: Asked): Login | null => {
+  const [, encoded] = (route.path === '/metrics' && /^Basic +(\S+)$/i.exec(req.headers.authorization ?? '')) || []
+  const [, name, password = ''] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded ?? '', 'base64').toString()) ?? []
+  return name === undefined ? null : { name, password }
+}
+
+/** Emits once: the refusal of this user, or null. The password of a user of `--users` is its token. */
+const refusedScraper = ({ context }: Asked, login: Login): Observable<HttpAnswer | null> => {
+  const { access, users, options } = context
+  if (users.auth().isEnabled)
+    return logIn(() => ({ auth: users.auth() }), login, wallNowOf(options.scheduler)).pipe(
+      map((token) => (either.isLeft(token) ? withoutToken(token.left) : null)),
+    )
+  const isKnown = access.isOpen || access.knows(login.name, login.password)
+  return of(isKnown ? answerTo(access.denial(login.password, 'read')) : withoutToken('AuthFailed'))
 }

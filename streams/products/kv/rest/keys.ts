@@ -1,8 +1,8 @@
 import { either } from 'fp-ts'
-import { anonymous, type KvCommand } from '../../../../src/products/kv/command.js'
+import { anonymous, type KvCommand, type Range } from '../../../../src/products/kv/command.js'
 import type { Caller } from '../../../../src/products/service/caller.js'
 import { LeaseId, revision } from '../../../../src/products/kv/ids.js'
-import type { Key } from '../../../../src/products/service/key.js'
+import { type Key, key, type KeyRange, withPrefix } from '../../../../src/products/service/key.js'
 import { isAnswer, type KvResult, sizeOfResult } from '../../../../src/products/kv/result.js'
 import { type HttpAnswer, json, jsonInPieces, problem } from '../../../base/http/answer.js'
 import { refused } from './refused.js'
@@ -13,7 +13,7 @@ import { type Condition, conditionOf } from './condition.js'
 import { consistencyIn } from './consistency.js'
 import { appendCommand, deleteCommand, putCommand, readAnswer, writeAnswer } from './keyCommands.js'
 import { type BadText, decodePiece, naturalIn, parameters } from '../url.js'
-import { rangeIn } from './rangeQuery.js'
+import { bounds, rangeCommand, type RangeOptions, sortables } from '../rangeOptions.js'
 import type { Asked, Route } from './route.js'
 import { reply } from '../../../base/http/send.js'
 import { piecesOfRange } from '../json/items.js'
@@ -109,4 +109,36 @@ const sessionAnswer = (result: KvResult): HttpAnswer => {
   if (!isAnswer(result)) return refused(result)
   if (result._tag !== 'Registered') throw new TypeError(`A registration was answered with ${result._tag}.`)
   return json(200, { session: result.session, history: result.history })
+}
+
+/** The numbers in a query. `limit` is from 1 on: an empty page with `more` would lead a client round in circles. */
+const numbers = ['limit', 'revision', ...bounds] as const
+const flags = ['descending', 'keysOnly', 'countOnly'] as const
+
+/** In the order in which a refusal lists them. */
+const known = ['prefix', 'start', 'limit', 'revision', 'consistency', 'sortBy', 'descending', ...bounds, 'keysOnly', 'countOnly'] as const
+
+/** The read that a query asks for, and the word for its consistency. Without a limit it has `rangeLimit`. */
+const rangeIn = (
+  query: string,
+  rangeLimit: number,
+): either.Either<BadText, { readonly command: Range; readonly consistency: string | undefined }> => {
+  const asked = parameters(query, known)
+  if (either.isLeft(asked)) return asked
+  const { prefix = key(''), start, consistency, sortBy: sortText } = asked.right
+  const read = <Name extends keyof typeof asked.right, A>(names: ReadonlyArray<Name>, valueIn: (text: string) => A) =>
+    names.flatMap((name) => (asked.right[name] === undefined ? [] : [[name, valueIn(asked.right[name])] as const]))
+
+  const found = read(numbers, naturalIn)
+  if (found.some(([, n]) => n === null)) return either.left(`${numbers.join(', ')} are whole numbers.`)
+  if (found.some(([name, n]) => name === 'limit' && n === 0)) return either.left('limit is a whole number from 1 on.')
+  const sortBy = sortables.find((one) => one === sortText)
+  if (sortText !== undefined && sortBy === undefined) return either.left(`sortBy is one of ${sortables.join(', ')}.`)
+  const switched = read(flags, (text) => (text === 'true' ? true : text === 'false' ? false : null))
+  if (switched.some(([, on]) => on === null)) return either.left(`${flags.join(', ')} are true or false.`)
+
+  const options = { limit: rangeLimit, ...Object.fromEntries([...found, ...switched]), ...(sortBy && { sortBy }) } as RangeOptions
+  const whole = withPrefix(prefix)
+  const range: KeyRange = start === undefined || start < whole.start ? whole : { ...whole, start }
+  return either.right({ command: rangeCommand(range, options), consistency })
 }

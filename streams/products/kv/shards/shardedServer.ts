@@ -1,14 +1,27 @@
-import { concat, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
+import {
+  combineLatest,
+  concat,
+  defer,
+  first,
+  ignoreElements,
+  merge,
+  mergeMap,
+  NEVER,
+  type Observable,
+  type SchedulerLike,
+  Subscription,
+  takeUntil,
+} from 'rxjs'
 import { rootGroup } from '../../../../src/products/kv/part.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { memberOf as memberIn, type NewVoter, type Simple, votersOnly } from '../../../../src/raft/state/configuration.js'
 import type { GroupRecovery } from '../../../../src/products/kv/shards/actions.js'
 import { mapVersion } from '../../../../src/products/kv/shards/checks.js'
-import { mapGroup, type NewMachine, type ShardMap } from '../../../../src/products/kv/shards/map.js'
-import type { Report } from '../../../../src/products/kv/shards/reports.js'
+import { groupIn, isStale, mapGroup, type NewMachine, type ShardMap } from '../../../../src/products/kv/shards/map.js'
+import { type Report, reported } from '../../../../src/products/kv/shards/reports.js'
 import type { ShardStep } from '../../../../src/products/kv/shards/steps.js'
 import type { Group } from '../../../server/host.js'
-import type { KvServer } from '../server/kvServer.js'
+import { type KvServer, type KvServerOptions, kvServerOver } from '../server/kvServer.js'
 import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { flag, optional } from '../../../../src/options/checks.js'
 import { known } from '../../../../src/options/given.js'
@@ -21,17 +34,22 @@ import type { Founders } from '../../../storage/hostStorage.js'
 import { type Store, storeOf } from '../../store/createStore.js'
 import { takingCopies } from './copyRequests.js'
 import { dividing as givingKeys } from './dividing.js'
-import { rootServer, shardServer } from './groupServers.js'
-import { keeping } from './keeping.js'
-import { leading } from './leading.js'
+import { editionOf } from '../../../../src/products/kv/auth/state.js'
+import type { Key } from '../../../../src/products/service/key.js'
+import { areUsersTaken, keptBy } from '../../../../src/products/kv/shards/duties.js'
+import type { OtherGroups } from '../server/shardLeases.js'
+import { createWiredRaft } from '../../../server/createRaft.js'
+import { boundingUsers } from './users.js'
+import { later, leading } from './leading.js'
+import { mapSlice, mapStore } from './mapSlice.js'
+import { Replicas } from './replicas.js'
+import { stepwise } from './stepwise.js'
 import { callingOff, dividing, joining, type MapAction, movingReplica, readmitting, recovering, retiring } from './mapActions.js'
 import { mapLeading } from './mapLeading.js'
-import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, resolvedShardedServer } from './options.js'
 import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
 import { rebootstrap } from './rebootstrap.js'
-import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
@@ -234,4 +252,60 @@ const foundersOfMap = (machines: Founders): Founders => {
   return machines._tag === 'Simple'
     ? unversioned(machines)
     : { ...machines, old: unversioned(machines.old), new: unversioned(machines.new) }
+}
+
+/* The key/value servers of a sharded store, and what they need of the map. */
+
+type GroupOptions = KvServerOptions & { readonly group: number; readonly maxCommandBytes: number }
+
+/** The server of group 0. It answers a change of users when that counts in all groups. */
+const rootServer = (options: GroupOptions, map$: Observable<ShardMap>, others: OtherGroups): KvServer => {
+  // If this machine stops before, the change times out as `Indeterminate`.
+  const usersTaken = (edition: number): Observable<unknown> => concat(map$, NEVER).pipe(first((shards) => areUsersTaken(shards, edition)))
+  const server: KvServer = kvServerOver(
+    (given, wiring) => boundingUsers(createWiredRaft(given, wiring), () => server.store(), options.maxCommandBytes),
+    options,
+    { usersTaken, others },
+  )
+  return server
+}
+
+/** The server of any other group. */
+const shardServer = (options: GroupOptions, map$: Observable<ShardMap>, others: OtherGroups): KvServer => {
+  const server: KvServer = kvServerOver(createWiredRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)), others })
+  return server
+}
+
+/** Emits the keys of a group when its parent has given them up, and when the group has the users. */
+const keysOf = (group: number, map$: Observable<ShardMap>, { store$ }: Pick<KvServer, 'store$'>): Observable<Key> =>
+  combineLatest([map$, store$]).pipe(
+    mergeMap(([shards, { auth }]) => {
+      const one = groupIn(shards, group)
+      const hasUsers = shards.users !== undefined && shards.users.edition <= editionOf(auth)
+      return one === undefined || one.keys === 'Wanted' || !hasUsers ? [] : [one.prefix]
+    }),
+  )
+
+/** A machine makes and deletes its replicas as the map says, and reports that. Emits nothing. */
+const keeping = (store: Store<{ readonly shards: ShardMap }>, replicas: Replicas, scheduler: SchedulerLike): Observable<never> => {
+  const next = (): Observable<unknown> | null => {
+    const { shards } = store.getState()
+    // The map has not begun, and says nothing yet.
+    if (shards.epoch === 0) return null
+    const reconciling = replicas.reconcile(keptBy(shards, store.id))
+    if (reconciling !== null) return reconciling
+    const reports = dueReports(shards, store.id)
+    return reports.length === 0 ? null : merge(...reports.map((one) => store.dispatch(mapSlice.reported(one)).progress$))
+  }
+  const changed$ = merge(later(store.state$), later(store.raft.stateMachineVersion$))
+  // A map of long ago could name a founder that has bootstrapped already. The map that has this command is newer.
+  return concat(defer(() => store.dispatch(mapSlice.seen()).progress$).pipe(ignoreElements()), stepwise(next, changed$, scheduler))
+}
+
+/** What a machine reports when it has the replicas that it should have, and no others. */
+const dueReports = (shards: ShardMap, machine: string): ReadonlyArray<Report> => {
+  const ready = keptBy(shards, machine).map(({ group }): Report => ({ _tag: 'Ready', group, machine, epoch: shards.epoch }))
+  const stale = shards.groups.filter((one) => isStale(one, machine))
+  const discarded = stale.map(({ group, refounded }): Report => ({ _tag: 'Discarded', group, machine, term: refounded!.term }))
+  return [...ready, ...discarded].filter((one) => reported(shards, one) !== shards)
 }

@@ -1,3 +1,4 @@
+import type { Observable } from 'rxjs'
 import { encodeResult } from '../../../../src/products/kv/resultCodec.js'
 import type { KvResult } from '../../../../src/products/kv/result.js'
 import { layoutOf } from '../../../../src/products/kv/image.js'
@@ -17,13 +18,16 @@ import type { Software } from '../../../testing/simulate/software.js'
 import type { JudgedWorkload, WorkloadModel } from '../../../testing/simulate/workload.js'
 import { LeaseJudge } from './leaseJudge.js'
 import { ServiceNetwork } from './network.js'
-import { expectNoAlarm } from './noAlarm.js'
+import { isAlarmed } from '../../../../src/products/service/hashCheck/hashCheck.js'
+import type { HashChecked } from '../../service/hashCheck/checking.js'
 import { prefixes, type ServiceOperation } from './operation.js'
 import { pairModel } from './pairModel.js'
 import { ServiceClients } from './serviceClients.js'
 import { waits } from './transport.js'
 import { Truth } from './truth.js'
-import { drawServiceTuning, longerPieces, remembersKeys, type ServiceTuning } from './tuning.js'
+import { hashCheckMs, sessionTtls } from '../../service/simulated.js'
+import type { Tuning } from '../../../server/options/options.js'
+import { oneOf } from '../../../testing/simulate/random.js'
 
 const bounds = { maxRequests: 1_024, maxWatches: 100, maxWatchBehind: 1_000, watchHeartbeatMs: 500 }
 
@@ -100,4 +104,35 @@ const judgedBy = (truth: Truth): JudgedWorkload => ({
     return { key, input: input._tag === 'Txn' ? input : { _tag: 'One', side, input }, output }
   },
   linearizable: erased(pairModel),
+})
+
+/** No fault of a simulation makes replicas differ. So the run fails if any store ever says so, however briefly. */
+const expectNoAlarm = (id: string, store$: Observable<HashChecked>, { observer }: SimulationContext): void =>
+  void store$.subscribe(({ hashCheck }) => {
+    if (isAlarmed(hashCheck))
+      observer.fail('replicas that have applied the same log have the same hash', `${id} has ${JSON.stringify(hashCheck)}`)
+  })
+
+/** A history that is so short that a watch may fall behind it, in a third of the runs. */
+const compactions = [null, null, { keepRevisions: 20, everyMs: 1_000 }] as const
+
+/** What all servers of a run have in common. Each seed draws its own. */
+type ServiceTuning = Required<Pick<KvServerOptions, 'sessionTtlMs' | 'compaction' | 'firstLimits' | 'hashCheckMs'>>
+
+const drawServiceTuning = (random: () => number): ServiceTuning => ({
+  sessionTtlMs: oneOf(random, sessionTtls),
+  compaction: oneOf(random, compactions),
+  firstLimits: {},
+  hashCheckMs,
+})
+
+/** True if no idempotency key ends while its write may still be tried, however fast the clock of the leader runs. */
+const remembersKeys = ({ sessionTtlMs }: ServiceTuning): boolean => sessionTtlMs === 600_000
+
+/**
+ * Snapshots with sessions are some twenty times as long as those of the registers, and so are their pieces. Otherwise
+ * no leader could send a whole one where servers without pre-vote end its term again and again.
+ */
+const longerPieces = ({ maxSnapshotChunkBytes = 1 << 20 }: Partial<Tuning>): Partial<Tuning> => ({
+  maxSnapshotChunkBytes: Math.min(1 << 20, 20 * maxSnapshotChunkBytes),
 })

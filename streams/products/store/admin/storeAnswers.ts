@@ -4,17 +4,16 @@ import { describeStage, isInProgress } from '../../../../src/products/store/vers
 import { present } from '../../../base/rx/present.js'
 import type { Store } from '../createStore.js'
 import { DispatchError } from '../dispatch/dispatch.js'
-import type { StoreInternals } from '../internals.js'
+import { missingSlicesOf, type StoreInternals } from '../internals.js'
 import { InvalidCommand } from '../../../../src/products/store/reduce/rootReducer.js'
 import type { AnyReducer } from '../../../../src/products/store/reduce/reducer.js'
 import { fromJson, toJson } from '../../../../src/values/json.js'
 import { ActivationError } from '../versions/activation.js'
 import type { Answers, Caller } from '../../../replica/admin/answers.js'
-import { unknownType } from './commandTypes.js'
+import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from '../../../replica/admin/protocol.js'
 import { follow } from '../../../replica/admin/follow.js'
 import { keepLastErrors } from '../../../replica/admin/lastErrors.js'
 import { storeLines, thrownInStore } from './storeLines.js'
-import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from '../../../replica/admin/protocol.js'
 import { type Administered, behind, raftAnswers, type StatusOfKind } from '../../../replica/admin/raftAnswers.js'
 import { showState } from '../../../replica/admin/showState.js'
 import { storeNotation } from './storeNotation.js'
@@ -133,3 +132,21 @@ const payloadIn = (type: string, json: string | null, reducer: AnyReducer | unde
 }
 
 const asJson = (facts: object): Record<string, unknown> => JSON.parse(toJson(facts)) as Record<string, unknown>
+
+/** The most types of commands that a refusal lists. */
+const maxNamed = 50
+
+/**
+ * Refuses what a caller has typed, unless it `fits` a type of command. The caller may not have the code at hand. If
+ * this replica lacks slices of the state, as during a deployment, another replica may know the type.
+ */
+const unknownType = (store: StoreInternals, typed: string, fits: (type: string) => boolean): Ending | null => {
+  const types = [...store.rootReducer.slices].flatMap(([slice, { reducers }]) => Object.keys(reducers).map((name) => `${slice}/${name}`))
+  if (types.some(fits)) return null
+  const named = types.slice(0, maxNamed).join(', ') + (types.length > maxNamed ? ', …' : '')
+  const offer = `It has ${named || 'none'}.`
+  const missing = missingSlicesOf(store).join(', ')
+  return missing === ''
+    ? refused('InvalidCommand', `${typed}: no slice of this store has such a reducer. ${offer}`)
+    : elsewhere('InvalidCommand', `${typed}: this replica has no such reducer, and lacks slices of the state (${missing}). ${offer}`)
+}

@@ -11,7 +11,7 @@ import type { AnswerOf, ReasonOf } from '../../../../src/values/reply.js'
 import { tablesOfSlice, withPartAt } from '../../../../src/values/state.js'
 import type { HasTable, SliceDraft } from '../../../../src/values/tableTypes.js'
 import { type AnySlice, definition, type SliceDefinition } from '../../../../src/products/store/reduce/definition.js'
-import { withCloneInput } from './cloneInput.js'
+import type { WithCloneInput } from '../../../../src/values/tableInternals.js'
 
 /**
  * A reducer for this draft. It says nothing about the arguments of the command, so that `reducer` finds them in its own
@@ -157,3 +157,14 @@ type TypesIn<S> = {
 
 /** Slices of the type `AnySlice` show no commands. */
 type OrAny<Type> = [Type] extends [never] ? string : Type & string
+
+/** Replaces the global `structuredClone` during one synchronous run. The engine offers no other hook for a proxy. */
+const withCloneInput: WithCloneInput = (prepare, run) => {
+  const clone = structuredClone
+  Reflect.set(globalThis, 'structuredClone', (value: unknown, options?: object) => clone(prepare(value), options))
+  try {
+    return run()
+  } finally {
+    Reflect.set(globalThis, 'structuredClone', clone)
+  }
+}

@@ -14,12 +14,14 @@ import {
   merge,
   mergeMap,
   type Observable,
+  scan,
   type SchedulerLike,
+  startWith,
   switchMap,
   tap,
   withLatestFrom,
 } from 'rxjs'
-import { leads } from '../../../../src/raft/state/server.js'
+import { leads, type Server } from '../../../../src/raft/state/server.js'
 import type { AppliedState, InflightEntry, ReceivedBatch, SpeculativeState } from '../../../../src/products/store/lead/inflight.js'
 import { type LeaderContext, type MarkedWork, reduceBatches } from '../../../../src/products/store/lead/reduce.js'
 import { initialLeadState, type LeadEffect, type LeadEvent, stepLead } from '../../../../src/products/store/lead/step.js'
@@ -36,7 +38,8 @@ import { inTimeSlices } from '../../../stateMachine/inTimeSlices.js'
 import { byTime } from '../../../stateMachine/timeSlices.js'
 import { type ExecutionResult, proposeUntilApplied } from '../dispatch/executor.js'
 import type { ClockCheck } from './clockCheck.js'
-import { handedOverTerms } from './handOvers.js'
+import { timeoutsOf } from '../../../../src/raft/lag.js'
+import type { Inspection } from '../../../loop/run.js'
 import type { KeysInTerm } from './keys.js'
 
 /** The inputs of `stepLead`, and the functions that run its effects. */
@@ -159,3 +162,20 @@ const committingMarkers = <T>(work: MarkedWork<T>, commitMarker: (marker: Marker
     return step.done === true || step.value === undefined ? step : { value: commitMarker(step.value) }
   },
 })
+
+/** An older term counts as one whose leader was lost. So does one from before the start of this server. */
+const maxTerms = 16
+
+/** The last terms whose leaders have stepped down in good health, as far as this server has seen. Emits at once. */
+const handedOverTerms = (step$: Observable<Inspection>, scheduler: SchedulerLike): Observable<ReadonlyArray<number>> =>
+  step$.pipe(
+    filter(({ before, after }) => after.currentTerm > before.currentTerm && isLeaderHealthy(before, scheduler.now())),
+    scan((terms: ReadonlyArray<number>, { before: { currentTerm } }) => [...terms, currentTerm].slice(-maxTerms), []),
+    startWith([]),
+  )
+
+/** Only the successor is told of a hand-over. The others see that a term ends while they still hear its leader. */
+const isLeaderHealthy = ({ role, counters: { heardLeaderAt, leaderEndedAt }, ...server }: Server, now: number): boolean =>
+  role._tag === 'Leader'
+    ? role.transfer?.told === true
+    : leaderEndedAt === null && now - (heardLeaderAt ?? -Infinity) < timeoutsOf(server).min

@@ -2,7 +2,7 @@ import type { TraceEventOf, TraceLine, TraceMessage } from '../line.js'
 import { mayHold, persisted, remembers } from './disk.js'
 import { configurationAt, diskNameOf, isAnonymous, lastIndex, membersOf, namingEntry } from './log.js'
 import { electionTimedOut, isElected, leaderEnded, preVoted, timeoutNow } from './elections.js'
-import { type Done, done, keyOf, type Model, type ModelServer } from './model.js'
+import { type Done, done, keyOf, type Model, type ModelServer, type ThesisSettings } from './model.js'
 import { learnDisk, membershipRequested } from './membership.js'
 import { must, Unexplained } from './must.js'
 import { isOfScan, propose } from './forwarding.js'
@@ -19,7 +19,6 @@ import {
   snapshotStored,
   snapshotTaken,
 } from './snapshots.js'
-import { thesisSettings } from './settings.js'
 import { signOfLife } from './signOfLife.js'
 import { heartbeatDue, isOfNextTerm, stuck } from './thesis.js'
 import { isOfOlderRelease, versionsRaised } from './versions.js'
@@ -258,3 +257,34 @@ const counted = (server: ModelServer, voter: string, disk: string | null, { afte
     : ({ term: currentTerm, kind: 'noop', command: '' } as const)
   return done(['BecomeLeader'], opens ? { _tag: 'Entries', from: lastIndex(log) + 1, entries: [opening] } : null)
 }
+
+/* The settings of a server, as its first line has them. */
+
+type Setting = TraceEventOf<'Started'>['settings'][string]
+
+const isSpan = (setting: Setting | undefined): setting is ThesisSpan => typeof setting === 'object' && setting !== null && 'min' in setting
+type ThesisSpan = Pick<ThesisSettings, 'min' | 'max'>
+
+const thesisSettings = ({
+  preVote,
+  checkQuorum,
+  leases,
+  electionTimeoutMs,
+  diskStallMs,
+  stateMachineVersion,
+  holdsVersion,
+  oneWayCommits,
+  tolerateSlowness,
+  drawsTerms,
+}: TraceEventOf<'Started'>['settings']): ThesisSettings => ({
+  preVote: preVote === true,
+  checkQuorum: checkQuorum === true,
+  leases: (leases ?? null) !== null,
+  diskStallMs: typeof diskStallMs === 'number' ? diskStallMs : Number.POSITIVE_INFINITY,
+  stateMachineVersion: typeof stateMachineVersion === 'number' ? stateMachineVersion : 1,
+  holdsVersion: holdsVersion === true,
+  oneWayCommits: oneWayCommits === true,
+  tolerateSlowness: tolerateSlowness === true,
+  drawsTerms: drawsTerms === true,
+  ...(isSpan(electionTimeoutMs) ? electionTimeoutMs : { min: 0, max: 0 }),
+})

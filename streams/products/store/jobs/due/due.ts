@@ -13,6 +13,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import type { Patch } from 'immer'
 import { doubled } from '../../../../../src/doubled.js'
 import { partAt as fieldOf } from '../../../../../src/records.js'
 import { type Contents, headOfEntry } from '../../../../../src/values/rows/contents.js'
@@ -37,7 +38,6 @@ import { attempt, type AttemptContext, type AttemptFailure } from './attempt.js'
 import type { DueEvent, DueTime, ResolvedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 import { isInSeconds, objectIn, oddNumberIn } from './oddTimes.js'
-import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
 export interface DueContext extends Pick<AttemptContext, 'scheduler' | 'asyncContext'> {
@@ -226,3 +226,24 @@ const dueTimeOf = (name: string, entry: string): DueTime => {
 
 /** A key often goes into a header of HTTP. `encodeURIComponent` would throw at half of a surrogate pair. */
 const inAscii = (text: string): string => text.replace(/[^\w.-]/g, (unit) => `~${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/**
+ * The index entries that one of these commands has removed. A later command may have recreated the row with the same
+ * due time, and the index alone would not show that.
+ */
+const removedBy = (
+  changes: ReadonlyArray<Pick<ReplicaChange, 'patches'>>,
+  entries: ReadonlyArray<string>,
+  { path, field: timeField }: Pick<ResolvedDue, 'path' | 'field'>,
+): ReadonlyArray<string> => {
+  if (entries.length === 0) return []
+  const patches = changes.flatMap((change) => change.patches()).filter((patch) => path.every((key, i) => patch.path[i] === key))
+  const takesTime = (entry: string, { op, path: whole, value }: Patch): boolean => {
+    const [key, field, deeper] = whole.slice(path.length)
+    if (key !== keyOfHead(headOfEntry(entry))) return false
+    const lacksTime = (times: unknown): boolean => ![times].flat().includes(timeOf(entry))
+    if (field !== undefined) return field === timeField && deeper === undefined && lacksTime(value)
+    return op === 'remove' || (op === 'replace' && lacksTime(Reflect.get(Object(value) as object, timeField)))
+  }
+  return entries.filter((entry) => patches.some((patch) => takesTime(entry, patch)))
+}
