@@ -80,7 +80,7 @@ const expectRows = (rows: Rows, reports: Record<string, Partial<Fitness>> = {}, 
 const { avoided, yielding, unable } = ranks
 
 describe('a server hands over', () => {
-  it('while it both leads and is unhealthy', () =>
+  it('while it both leads and is unwell', () =>
     expectRows({
       has: '      0-w-----0---',
       state: '    f----L-f--L-',
@@ -105,12 +105,12 @@ describe('a server hands over', () => {
 
 describe('a leader stays, and says so', () => {
   it.each([
-    ['beside voters that are as unhealthy', 'w', { rank: unable }, { rank: unable }],
+    ['beside voters that are as unwell', 'w', { rank: unable }, { rank: unable }],
     ['beside a better voter that cannot store its vote', 'w', { rank: yielding, stores: false }, { rank: unable }],
     ['beside a voter that would yield too', 'd', { rank: yielding }, { rank: unable }],
     ['while it serves, beside voters that lack slices', 'o', { missingSlices: 1 }, { missingSlices: 1 }],
     ['while it serves, beside voters that are behind', 'o', { unapplied: 1 }, { unapplied: 1 }],
-    ['if the only voter with its slices is unhealthy', 'm', {}, { rank: yielding }],
+    ['if the only voter with its slices is unwell', 'm', {}, { rank: yielding }],
   ])('%s', (_, has, n2, n3) => expectRows({ has: `0-${has}--0`, state: 'L', transfers: '', stays: 'n-y--n' }, { n2, n3 }))
 })
 

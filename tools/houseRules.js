@@ -59,7 +59,7 @@ const importRules = [
   imports(
     [
       'streams/base/{http,net,tls}',
-      'streams/base/text/file.ts',
+      'streams/base/{text/file,heapLimit}.ts',
       'streams/{network,storage,replica}',
       'streams/products/{kv,recovery}',
       'streams/products/store/{open,admin,archive,restart,monitor}',

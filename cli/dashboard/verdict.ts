@@ -42,7 +42,7 @@ const summaryOf = (witness: Status, answers: ReadonlyArray<Status>, voters: Read
   const notStoring = answering.filter((one) => !meaningOf(one.conditions).stores)
   if (activation?._tag === 'Migrating') return 'Commands wait until the migration has ended.'
   if (role === 'Leader' && (reason !== null || meaningOf(conditions).rank > ranks.wanted))
-    return `The leader ${id} is unhealthy, so commands may wait or fail.`
+    return `The leader ${id} is unwell, so commands may wait or fail.`
   const spare = answering.length - notStoring.length - majority
   if (spare < 0 && notStoring.length > 0) return 'Too few voters can store the log, so commands may wait or fail.'
   const tolerance = Math.min(spare, witness.failureTolerance)

@@ -9,7 +9,7 @@ const aboutOthers: ReadonlyArray<string> = ['NoCommits', 'FollowerStalled'] sati
 /** These conditions usually follow from another one, at the same replica or elsewhere. */
 const consequences = [...aboutOthers, ...(['Leaderless', 'Lagging', 'NoSuccessor'] satisfies ReadonlyArray<ConditionTag>)]
 
-/** The tags of the conditions in which this replica itself is unhealthy, with the causes first. */
+/** The tags of the conditions in which this replica itself is unwell, with the causes first. */
 export const ownConditions = ({ conditions }: Status): ReadonlyArray<string> =>
   conditions
     .map(({ _tag }) => _tag)

@@ -1,4 +1,4 @@
-import { oldSpaceHere, totalMemoryHere } from '../../streams/replica/heapLimit.js'
+import { oldSpaceHere, totalMemoryHere } from '../../streams/base/heapLimit.js'
 
 /** The bytes that a process may take. */
 export interface Memory {

@@ -28,7 +28,14 @@ import { healthOf, type ReplicaHealth } from '../../streams/replica/health.js'
 import { openHealthOf } from '../../streams/replica/openHealth.js'
 import { resolvedReplica } from '../../streams/replica/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/replica/recording.js'
-import { notifying, manualRuntime, automaticRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/replica/runtime.js'
+import {
+  notifying,
+  manualRuntime,
+  automaticRuntime,
+  type Runtime,
+  type RuntimeOptions,
+  starting,
+} from '../../streams/replica/diskAndPort.js'
 import { watchSlowWrites } from '../../streams/replica/slowWrites.js'
 import { Events } from '../../streams/replica/autopilot/events.js'
 import type { AdmitAdmin } from '../../streams/network/tcp/options.js'

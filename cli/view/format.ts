@@ -1,4 +1,4 @@
-export { count, counted, duration, size } from '../../streams/products/kv/eventLog/format.js'
+export { count, counted, duration, size } from '../../streams/products/kv/monitor/format.js'
 
 const two = (n: number): string => String(n).padStart(2, '0')
 

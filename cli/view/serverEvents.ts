@@ -1,6 +1,6 @@
 import { auditTime, catchError, EMPTY, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
-import { happenings } from '../../streams/products/kv/eventLog/serverEvents.js'
+import { happenings } from '../../streams/products/kv/monitor/serverEvents.js'
 import type { Severity } from '../../streams/products/kv/dashboard/event.js'
 import type { Raft } from '../../streams/server/createRaft.js'
 import { defaultClock } from '../../streams/server/options/options.js'

@@ -7,8 +7,8 @@ import { leads, type Server } from './state/server.js'
 import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './successors.js'
 
 /*
- * Not in the thesis: an unhealthy leader hands over (§3.10) to a voter of a strictly better rank, so the lead comes
- * to rest. The lead may still come back, because a successor cannot win, or is unhealthy without reporting it. The
+ * Not in the thesis: an unwell leader hands over (§3.10) to a voter of a strictly better rank, so the lead comes
+ * to rest. The lead may still come back, because a successor cannot win, or is unwell without reporting it. The
  * leader then tries the other voters, and backs off, because it takes no command during a transfer.
  */
 
@@ -44,7 +44,7 @@ export interface Situation {
   readonly causes: ReadonlyArray<Condition>
   readonly fitnessOf: (id: NodeId) => Fitness
   readonly attempts: Attempts
-  /** The time since which it leads and is unhealthy. */
+  /** The time since which it leads and is unwell. */
   readonly since: number
   readonly now: number
 }

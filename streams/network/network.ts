@@ -66,6 +66,8 @@ export const unknownUser: NetworkUser = { incarnation: null, configuration$: NEV
  *    its data directory. If storages have incarnations (`diskStorage`) and the network does not report them, a server
  *    counts only its own vote;
  *  - an error ends the server. Use it if the network cannot work at all, for example because its port is taken.
+ *
+ * `networkOver` makes such a network out of any transport for bytes. `openRaft` and `openStore` accept only that kind.
  */
 export type Network = (message$: Observable<Message>, user?: NetworkUser) => ObservableInput<NetworkEvent>
 

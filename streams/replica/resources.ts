@@ -12,7 +12,7 @@ import type { Notify } from '../storage/disk/notice.js'
 import { forDatabase, rewording } from './advice.js'
 import { checkMessageLimit } from './messageLimit.js'
 import { type ReplicaOptions, type ResolvedReplica, resolvedReplica } from './options.js'
-import { notifying, automaticRuntime, type Platform } from './runtime.js'
+import { notifying, automaticRuntime, type Platform } from './diskAndPort.js'
 
 /** What is made before the server: a disk, a port, an autopilot and its events. Nothing is open yet. */
 export interface ReplicaResources extends ReturnType<typeof automaticRuntime> {

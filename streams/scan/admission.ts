@@ -23,7 +23,7 @@ import { SlowNotices } from './slowNotices.js'
  *                         ├──▶ admission ── the same events, with entries ──▶ step
  *   network ── Propose ───┘
  */
-export class Admission implements Protocol {
+export class ScanAdmission implements Protocol {
   readonly message$ = new Subject<Message>()
   /** This protocol, and the protocols behind it. */
   readonly protocols: ReadonlyArray<Protocol>

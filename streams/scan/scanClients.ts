@@ -1,7 +1,7 @@
 import { leads } from '../../src/raft/state/server.js'
 import { Proposal } from '../sinks/proposal.js'
 import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
-import type { Admission } from './admission.js'
+import type { ScanAdmission } from './admission.js'
 import type { MachineOutcome } from './outcome.js'
 
 /** The proposals of a server's own clients that have not ended. */
@@ -11,13 +11,13 @@ export class PendingProposals {
 }
 
 /** The clients of a `scanMachine`, behind its admission. Commands that have changed nothing are counted apart. */
-export const scanClients = <R>(options: ProposalsOptions<R>, admission: Admission, pending: PendingProposals): ProposalsSink<R> => {
+export const scanClients = <R>(options: ProposalsOptions<R>, admission: ScanAdmission, pending: PendingProposals): ProposalsSink<R> => {
   // With `forwards`, one batch is in flight at a time. The admission needs that also if Raft forwards nothing.
   const clients = proposals({ ...options, forwards: options.forwards ?? { maxCommands: Infinity, maxBytes: Infinity } })
   const ended = { declined: 0, threw: 0, overloaded: 0, repeated: 0, keyRefused: 0 }
 
   /** Raft does not see the commands that wait for the reducer, so their bytes are bounded here. */
-  const isFull = ({ length }: Uint8Array, { server }: Admission): boolean =>
+  const isFull = ({ length }: Uint8Array, { server }: ScanAdmission): boolean =>
     server !== null && leads(server) && length <= options.maxCommandBytes && pending.bytes + length > server.settings.maxUncommittedBytes
 
   const refuse = (command: Uint8Array): Proposal<R> => {

@@ -27,7 +27,7 @@ export interface ScanConfig {
   readonly now: () => number
   readonly warn: Warn
   readonly conditions: Conditions
-  /** True if the followers tell their leader that they are unhealthy, as those of `openRaft` do. */
+  /** True if the followers tell their leader that they are unwell, as those of `openRaft` do. */
   readonly hasReports: boolean
 }
 

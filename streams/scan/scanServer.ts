@@ -15,7 +15,7 @@ import { hasBounds } from '../sinks/snapshotPolicy.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { json } from '../wire/codec.js'
 import { presentState } from './fromNow.js'
-import { Admission } from './admission.js'
+import { ScanAdmission } from './admission.js'
 import { KeyedCalls } from './keyedCalls.js'
 import { keyMetricsOf } from '../server/machine/leaderKeys.js'
 import type { MachineOutcome } from './outcome.js'
@@ -44,7 +44,7 @@ export const createScanServer = <C, S, R>(
   const pending = new PendingProposals()
   const work = new LeaderWork()
   const scan = new RunningScan(config.code, config.scheduler, () => pending.count > 0, wiring.judge)
-  const admission = new Admission({ ...config, scan, hasWorked: work.hasWorked })
+  const admission = new ScanAdmission({ ...config, scan, hasWorked: work.hasWorked })
   const keyedCalls = new KeyedCalls({ ...config, scan, termOfWork: work.termOfWork, server: () => admission.server })
   const parts: ScanParts = { pending, work, scan, keyedCalls }
   const { state$ = new ServerStates() } = wiring
@@ -68,7 +68,7 @@ const raftOptionsOf = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
   { tuning, maxEntryBytes }: ScanConfig,
   { scan }: ScanParts,
-  admission: Admission,
+  admission: ScanAdmission,
 ): RaftOptions<C, MachineOutcome> => {
   const isReplayLong = (): boolean =>
     scan.replayMs >= maxReplayMs || (admission.server?.log.bytes ?? 0) + maxEntryBytes > tuning.maxLogBytes
@@ -90,7 +90,7 @@ const raftWiringOf = (
   wiring: Wiring,
   { code, conditions, keyLimits, tuning }: ScanConfig,
   { pending, work, scan, keyedCalls }: ScanParts,
-  admission: Admission,
+  admission: ScanAdmission,
 ): Wiring => ({
   ...wiring,
   conditions,

@@ -28,7 +28,7 @@ export interface HandServer {
   /** Commands and snapshots that the state machine has received but not answered. */
   applying: ReadonlyArray<Apply | Restore>
   flushDue: boolean
-  /** True if its disk acts only on `persist`, even while `settle` moves everything else. */
+  /** True if its disk acts only on `persist`, even while its cluster comes to rest. */
   slowDisk: boolean
   electionTimer: number
   heartbeatTimer: number

@@ -114,10 +114,10 @@ export const writeMessage = (message: Message, target: Uint8Array, offset: numbe
 }
 
 /**
- * Encodes `message`, for a network of your own: a socket, a `MessagePort` or a queue. `decodeMessage` or `inbound`
- * reads it at the other end. Both ends need one version of the layout; `tcpNetwork` compares versions in its greeting.
+ * Encodes `message`, for a network of your own: a socket, a `MessagePort` or a queue. `inbound` reads it at the other
+ * end. Both ends need one version of the layout; `tcpNetwork` compares versions in its greeting.
  *
- * Throws a `RangeError` if a term exceeds `maxTerm`.
+ * Throws a `RangeError` if a term does not fit into the format.
  */
 export const encodeMessage = (message: Message): Uint8Array => {
   const bytes = new Uint8Array(messageByteLength(message))

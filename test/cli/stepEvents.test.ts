@@ -12,7 +12,7 @@ import { defaultSettings } from '../../src/raft/settings.js'
 import { writeSeq } from '../../src/raft/ids.js'
 import { lines } from '../../cli/view/lines.js'
 import type { ViewEvent } from '../../cli/view/reduce.js'
-import { emptyEventLog, afterStep } from '../../streams/products/kv/eventLog/stepEvents.js'
+import { emptyEventLog, afterStep } from '../../streams/products/kv/monitor/stepEvents.js'
 
 const cluster = votersOnly(['n1', 'n2', 'n3'].map(nodeId))
 const base = { index: logIndex(0), term: term(0), configuration: cluster }

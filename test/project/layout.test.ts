@@ -49,13 +49,25 @@ room('streams/testing', 'streams/replica')
 room('src/products/service', 'src/raft')
 room('src/products/store', 'src/products/service', 'src/idempotency')
 room('src/products/kv', 'src/products/service')
+room('src/products/kv/shards', 'src/products/kv')
 room('streams/products/service', 'streams/server', 'src/products/service')
-room('streams/products/store', 'streams/products/service', 'streams/testing', 'src/products/store')
-room('streams/products/kv', 'streams/products/store', 'src/products/kv')
-room('streams/products/recovery', 'streams/products/kv')
-room('streams/products/store/simulate', 'streams/products/recovery')
 room('streams/products/lab', 'streams/products/service')
-room('streams/products', 'streams/products/store')
+room('streams/products/store', 'streams/products/service', 'src/products/store')
+room('streams/products/store/archive', 'streams/products/store', 'streams/replica')
+room('streams/products/store/restart', 'streams/products/store/archive')
+room('streams/products/store/monitor', 'streams/products/store/archive')
+room('streams/products/store/admin', 'streams/products/store/archive')
+room('streams/products/store/open', ...['restart', 'monitor', 'admin'].map((name) => `streams/products/store/${name}`))
+room('streams/products/store/testing', 'streams/products/store', 'streams/testing')
+room('streams/products/kv', 'streams/products/service', 'src/products/kv/shards')
+room('streams/products/kv/shards', 'streams/products/kv', 'streams/products/store')
+room('streams/products/kv/monitor', 'streams/products/kv/shards', 'streams/replica')
+room('streams/products/kv/etcd', 'streams/products/kv/monitor')
+room('streams/products/kv/rest', 'streams/products/kv/etcd')
+room('streams/products/kv/simulate', 'streams/products/kv', 'streams/testing')
+room('streams/products/recovery', 'streams/products/kv/shards')
+room('streams/products/store/simulate', 'streams/products/store/open', 'streams/products/recovery', 'streams/testing')
+room('streams/products', 'streams/products/store', 'streams/scan')
 
 describe('imports go one way', () => {
   const roomOf = (path: string): string | undefined =>
@@ -87,6 +99,10 @@ describe('imports go one way', () => {
     ['streams/products/store/define/slice.ts', '../../kv/text.js'],
     ['streams/products/store/define/slice.ts', '../../../../src/products/kv/store.js'],
     ['streams/products/store/define/slice.ts', '../simulate/run.js'],
+    ['streams/products/store/createStore.ts', './open/openStore.js'],
+    ['streams/products/kv/text.ts', './shards/moving.js'],
+    ['streams/products/kv/text.ts', '../store/define/slice.js'],
+    ['streams/products/kv/rest/keys.ts', '../../../testing/cluster.js'],
     ['src/products/kv/store.ts', '../store/log/entry.js'],
     ['src/products/kv/store.ts', '../../../streams/base/warn.js'],
     ['src/raft/step.ts', '../values/json.js'],
@@ -115,7 +131,7 @@ describe.each([
     'streams/products/store',
     'define log dispatch lead read versions jobs page serve react archive restart monitor admin open testing simulate',
   ],
-  ['streams/products/kv', 'auth json router client dashboard server disk gateway shards eventLog etcd rest simulate'],
+  ['streams/products/kv', 'auth json router client dashboard server disk gateway shards monitor etcd rest simulate'],
 ])('the rooms of %s', (folder, names) => {
   const order = names.split(' ')
   const roomOf = (path: string): string => /^\w+(?=\/)/.exec(path.slice(folder.length + 1))?.[0] ?? '.'

@@ -1,4 +1,4 @@
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import { scaleTop } from './metrics.js'
 
 interface BarChartProps {

@@ -1,4 +1,4 @@
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import type { Durations } from '../../streams/server/metrics/durations.js'
 import { Panel } from '../look/panel.js'

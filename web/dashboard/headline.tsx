@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks'
-import { count, size } from '../../streams/products/kv/eventLog/format.js'
+import { count, size } from '../../streams/products/kv/monitor/format.js'
 import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import { groupOfPage, pageOfStore } from './links.js'
 import { groupsIn, keysIn, leaderIn, sum } from './metrics.js'

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { count, size } from '../../streams/products/kv/eventLog/format.js'
+import { count, size } from '../../streams/products/kv/monitor/format.js'
 import { Panel } from '../look/panel.js'
 import { addressOf, hexOf, type Item, type Page, type Cursor, cursorAfter, followKeys, textOf } from './keys.js'
 

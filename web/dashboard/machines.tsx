@@ -1,4 +1,4 @@
-import { size } from '../../streams/products/kv/eventLog/format.js'
+import { size } from '../../streams/products/kv/monitor/format.js'
 import type { Dashboard } from '../../streams/products/kv/dashboard/state.js'
 import type { Shards } from '../../streams/products/kv/json/shards.js'
 import { Panel } from '../look/panel.js'

@@ -1,5 +1,5 @@
 import type { Dashboard, Member } from '../../streams/products/kv/dashboard/state.js'
-import { count, size } from '../../streams/products/kv/eventLog/format.js'
+import { count, size } from '../../streams/products/kv/monitor/format.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
 import { behind, boundText, groupsIn, within } from './metrics.js'

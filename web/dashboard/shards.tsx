@@ -1,5 +1,5 @@
 import { type GroupRole, groupRoleOf } from '../../src/products/kv/shards/groupRole.js'
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import type { Dashboard, Group } from '../../streams/products/kv/dashboard/state.js'
 import type { Shards as ShardMap } from '../../streams/products/kv/json/shards.js'
 import { Panel } from '../look/panel.js'

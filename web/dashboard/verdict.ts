@@ -1,4 +1,4 @@
-import { counted } from '../../streams/products/kv/eventLog/format.js'
+import { counted } from '../../streams/products/kv/monitor/format.js'
 import type { Dashboard, Group } from '../../streams/products/kv/dashboard/state.js'
 import { groupsIn, leaderIn } from './metrics.js'
 

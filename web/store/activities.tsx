@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import { type Activity, type Overview, unknownReducer } from '../../streams/replica/admin/dashboard.js'
 import { Histogram, Rate } from '../dashboard/charts.js'
 import { boundText, sum, within } from '../dashboard/metrics.js'

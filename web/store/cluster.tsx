@@ -1,4 +1,4 @@
-import { count, duration } from '../../streams/products/kv/eventLog/format.js'
+import { count, duration } from '../../streams/products/kv/monitor/format.js'
 import type { Member, Overview } from '../../streams/replica/admin/dashboard.js'
 import { Rate } from '../dashboard/charts.js'
 import { Panel } from '../look/panel.js'
@@ -33,7 +33,7 @@ export const Cluster = ({ overview }: { readonly overview: Overview }) => {
 
 const roles = ['Leader', 'Follower', 'Candidate', 'PreCandidate'] as const
 
-/** A replica may be ready and still unhealthy, as with a full disk. */
+/** A replica may be ready and still unwell, as with a full disk. */
 const Readiness = ({ isReady, conditions }: Pick<NonNullable<Member['figures']>, 'isReady' | 'conditions'>) => {
   const health = isReady ? (conditions.length === 0 ? 'Healthy' : 'Degraded') : 'Unavailable'
   return (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import { type FeedPage, type LiveCommand, maxShownCommands } from '../../streams/replica/admin/dashboard.js'
 import { Panel } from '../look/panel.js'
 import { commandsWith, useLatest } from './api.js'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { startWith } from 'rxjs'
-import { count, counted } from '../../streams/products/kv/eventLog/format.js'
+import { count, counted } from '../../streams/products/kv/monitor/format.js'
 import type { Branch, Overview, Part, Path, TableSummary } from '../../streams/replica/admin/dashboard.js'
 import { Panel } from '../look/panel.js'
 import { partAt, Refusal, useLatest } from './api.js'

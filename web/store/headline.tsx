@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks'
-import { count, duration, size } from '../../streams/products/kv/eventLog/format.js'
+import { count, duration, size } from '../../streams/products/kv/monitor/format.js'
 import { type LastThrow, type Overview, scanReducer } from '../../streams/replica/admin/dashboard.js'
 import { Summary, type Totals } from '../dashboard/summary.js'
 import { linkTo } from './place.js'

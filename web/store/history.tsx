@@ -1,7 +1,7 @@
 import { useEffect, useReducer } from 'preact/hooks'
 import { endWith } from 'rxjs'
 import { absurd } from '../../src/absurd.js'
-import { count, counted } from '../../streams/products/kv/eventLog/format.js'
+import { count, counted } from '../../streams/products/kv/monitor/format.js'
 import type { PastCommand, Path, Remark, SearchEvent } from '../../streams/replica/admin/dashboard.js'
 import { Panel } from '../look/panel.js'
 import { historyOf } from './api.js'

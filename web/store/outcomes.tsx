@@ -1,4 +1,4 @@
-import { count } from '../../streams/products/kv/eventLog/format.js'
+import { count } from '../../streams/products/kv/monitor/format.js'
 import { type Activity, type Overview, scanReducer } from '../../streams/replica/admin/dashboard.js'
 import { sum } from '../dashboard/metrics.js'
 import { Panel } from '../look/panel.js'

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { counted } from '../../streams/products/kv/eventLog/format.js'
+import { counted } from '../../streams/products/kv/monitor/format.js'
 import type { Rows } from '../../streams/replica/admin/dashboard.js'
 import type { Query } from './api.js'
 import { dataAt, type Place } from './place.js'

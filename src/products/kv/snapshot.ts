@@ -107,7 +107,7 @@ export const digest = (store: KvStore): number => atOnce(checkedBody(store))
 /**
  * The store in a snapshot. It never throws, and reports damaged bytes as a value.
  *
- * @param limits those that differ from `defaultLimits`, for a snapshot without limits: the log had set none
+ * @param limits those that differ from the defaults, for a snapshot without limits: the log had set none
  */
 export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}): either.Either<SnapshotError, KvStore> =>
   atOnce(snapshotReading(bytes, limits))

@@ -102,7 +102,7 @@ export const emptyDraft = (limits: KvLimits, appliedIndex: number, first: Revisi
 /**
  * A store without keys, at revision 1.
  *
- * @param limits those that differ from `defaultLimits`; they must be the same on every server of a cluster
+ * @param limits those that differ from the defaults; they must be the same on every server of a cluster
  *
  * @example
  * const { store, result, events } = apply(emptyStore(), 1, encodeRequest({ caller: anonymous, command: { _tag: 'Register' } }))

@@ -102,7 +102,7 @@ const warnOfConditions: Rule = (state) => {
     // A follower that hears its leader seldom probes the others, so it cannot tell which of them are silent.
     if (ofReadiness.includes(_tag))
       return warn('Waiting', message + (_tag === 'Lagging' ? '' : silentVotersText(state)), warnAfterMs.notReady)
-    return ofProgress.includes(_tag) ? warn('Waiting', message, warnAfterMs.unhealthy) : []
+    return ofProgress.includes(_tag) ? warn('Waiting', message, warnAfterMs.unwell) : []
   })
   return [state, warnings]
 }

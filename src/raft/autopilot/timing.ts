@@ -18,7 +18,7 @@ export const retryMs = 100
 export const maxSleepMs = 500
 
 /** A wait is reported after this time. */
-export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000, unhealthy: 2_000 }
+export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000, unwell: 2_000 }
 
 /** The longest time for which a learner stays ready after the leader has last heard it. */
 export const staysReadyMs = 5_000

@@ -5,7 +5,7 @@ import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { leaderOf, leads, type Server } from '../state/server.js'
 
-/** `since` is the time since which this server leads and is unhealthy. */
+/** `since` is the time since which this server leads and is unwell. */
 export type HandOverPhase =
   /** This server is well, or does not lead. */
   | { readonly _tag: 'Resting' }
@@ -33,7 +33,7 @@ export type HandOverEvent =
 
 export const noHandOver: HandOverState = { phase: { _tag: 'Resting' }, standing: 'Neither', causes: [], attempts: noAttempts }
 
-/** Says when an unhealthy leader hands over. `decideHandOver` chooses the successor. */
+/** Says when an unwell leader hands over. `decideHandOver` chooses the successor. */
 export const stepHandOver = (
   state: HandOverState,
   event: HandOverEvent,
@@ -63,7 +63,7 @@ export const stepHandOver = (
   }
 }
 
-/** A server seeks a successor exactly while it leads and is unhealthy. */
+/** A server seeks a successor exactly while it leads and is unwell. */
 const withPhase = (state: HandOverState, now: number): HandOverState => {
   if (state.standing !== 'Leading' || state.causes.length === 0) return { ...afterTransfer(state, now), phase: noHandOver.phase }
   return state.phase._tag === 'Resting' ? { ...state, phase: { _tag: 'Seeking', since: now, mustStay: false } } : state

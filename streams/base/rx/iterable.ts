@@ -118,7 +118,7 @@ export class IterableObservable<T> extends Observable<T> {
     super((subscriber) => stream$.subscribe(new IsolatedSubscriber(subscriber)))
   }
 
-  /** For `for await`, which then works as `iterate` does. */
+  /** Lets `for await` read the stream. */
   [Symbol.asyncIterator](): AsyncIterableIterator<T> {
     return iterate(this)
   }

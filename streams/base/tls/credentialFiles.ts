@@ -14,7 +14,7 @@ export interface CredentialFilesOptions {
   readonly everyMs?: number
   /** Called when changed files cannot be used, once for each change. The former ones stay. Default: the console. */
   readonly onTrouble?: (message: string) => void
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike
 }
 

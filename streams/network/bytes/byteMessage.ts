@@ -9,8 +9,8 @@ import { unlessThrown } from '../../../src/thrown.js'
  *
  *   length of the envelope u32 | envelope as JSON | content
  *
- * A message here is an envelope with its content. A message of Raft is one kind of content.
- * There is no connection, so each message has all that the greeting of TCP says once. A bundle has several messages:
+ * A byte message is an envelope with its content. A message of Raft is one kind of content.
+ * There is no connection, so each one has all that the greeting of TCP says once. A bundle has several byte messages:
  *
  *   0 u32 | length of a message u32 | that message | length of the next u32 | …
  */

@@ -7,7 +7,7 @@ import { type Faults, noFaults } from './faults.js'
 
 /** The options of `memoryNetwork`: its initial faults, its clock and its random numbers. */
 export interface MemoryNetworkOptions extends Partial<Faults> {
-  /** Default `defaultClock`. */
+  /** The clock for its timers. Default: real time, or the virtual time inside `TestScheduler.run`. */
   readonly scheduler?: SchedulerLike
   /** Uniform in [0, 1). Only faults with a probability above 0 draw from it. Default `Math.random`. */
   readonly random?: () => number

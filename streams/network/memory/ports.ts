@@ -13,7 +13,7 @@ export interface Port {
   readonly endpoints: Map<number, GroupEndpoint>
   isolated: boolean
   /** The messages that wait because the port is held. */
-  held: Delivery[] | null
+  held: MemoryDelivery[] | null
 }
 
 /** The endpoint of one group at a port. */
@@ -49,7 +49,7 @@ export interface MemoryLink {
  * A message on its way over `link`. Without a message it is a notice for the sender: the other process has `ended`, or
  * is `Unreachable`.
  */
-export interface Delivery {
+export interface MemoryDelivery {
   readonly link: MemoryLink
   readonly group: number
   readonly message: Message | null

@@ -5,7 +5,7 @@ import type { Run } from '../../../src/raft/state/runs.js'
 import type { NetworkEvent } from '../network.js'
 import { changedFaults } from './options.js'
 import { areFaults, Fates, type Faults, noFaults } from './faults.js'
-import { type MemoryLink, type Delivery, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
+import { type MemoryLink, type MemoryDelivery, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
 import type { StatsDraft } from './stats.js'
 
 export interface TransitOptions {
@@ -20,8 +20,8 @@ export class Transit {
   private faults: Faults = noFaults
   private isFaulty = false
   /** The deliveries of the next turn, and those of later milliseconds. Each list takes one action of the scheduler. */
-  private turn: Delivery[] = []
-  private readonly later = new Map<number, Delivery[]>()
+  private turn: MemoryDelivery[] = []
+  private readonly later = new Map<number, MemoryDelivery[]>()
 
   constructor(
     private readonly ports: Ports,
@@ -92,7 +92,7 @@ export class Transit {
     return true
   }
 
-  private nextTurn(delivery: Delivery): void {
+  private nextTurn(delivery: MemoryDelivery): void {
     this.turn.push(delivery)
     if (this.turn.length === 1) this.options.scheduler.schedule(this.deliverTurn)
   }
@@ -103,7 +103,7 @@ export class Transit {
     for (const delivery of deliveries) this.deliver(delivery)
   }
 
-  private at(dueMs: number, now: number, delivery: Delivery): void {
+  private at(dueMs: number, now: number, delivery: MemoryDelivery): void {
     const deliveries = this.later.get(dueMs)
     if (deliveries !== undefined) return void deliveries.push(delivery)
     this.later.set(dueMs, [delivery])
@@ -116,7 +116,7 @@ export class Transit {
     for (const delivery of deliveries) this.deliver(delivery)
   }
 
-  private deliver(delivery: Delivery): void {
+  private deliver(delivery: MemoryDelivery): void {
     const { link, group, message } = delivery
     const receiver = message === null ? link.from : link.to
     if (receiver.held !== null) {
@@ -128,7 +128,7 @@ export class Transit {
     } else this.deliverMessage(delivery, message)
   }
 
-  private deliverMessage({ link, group, incarnation, run, delayed, resets }: Delivery, message: Message): void {
+  private deliverMessage({ link, group, incarnation, run, delayed, resets }: MemoryDelivery, message: Message): void {
     const { stats } = this
     const events = link.to.endpoints.get(group)?.events ?? null
     link.inFlight--
@@ -149,7 +149,7 @@ export class Transit {
    * and later if the link is slow.
    */
   notifyEnded(link: MemoryLink, group: number): void {
-    const delivery: Delivery = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
+    const delivery: MemoryDelivery = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
     const now = this.options.scheduler.now()
     const { slowMs, lastDueMs } = this.ports.linkFrom(link.to, link.from.id)
     const dueMs = Math.max(now + (slowMs?.max ?? 0), lastDueMs)

@@ -50,7 +50,7 @@ export interface MessagePortNetworkOptions {
   readonly answerTimeoutMs?: number
   /** Uniform in [0, 1). Default `Math.random`. */
   readonly random?: () => number
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike
 }
 

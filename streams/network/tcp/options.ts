@@ -104,7 +104,7 @@ export interface TcpNetworkOptions {
   readonly metricsMs?: number
   /** Uniform in [0, 1). Default `Math.random`. */
   readonly random?: () => number
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike
 }
 

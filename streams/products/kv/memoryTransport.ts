@@ -20,7 +20,7 @@ import { WatchError } from './watchError.js'
 
 /** The options of `memoryTransport`. */
 export interface MemoryTransportOptions {
-  /** Default `defaultClock`. */
+  /** The clock for its timers. Default: real time, or the virtual time inside `TestScheduler.run`. */
   readonly scheduler?: SchedulerLike
   /** The time between two keep-alives of a watch. Default 10,000. */
   readonly progressMs?: number

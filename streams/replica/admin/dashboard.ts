@@ -18,7 +18,7 @@ export interface Member {
   readonly figures: {
     readonly role: string | null
     readonly isReady: boolean
-    /** The tags of its own conditions. A replica with one is unhealthy, even if it is ready. */
+    /** The tags of its own conditions. A replica with one is unwell, even if it is ready. */
     readonly conditions: ReadonlyArray<string>
     /** The committed entries that it has not applied. */
     readonly behind: number

@@ -36,7 +36,7 @@ export interface FlightRecorderOptions {
   readonly build?: string
   /** The most bytes on the disk. When they are used up, the oldest steps go. At least 1 MiB. Default 64 MiB. */
   readonly maxBytes?: number
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike
   /** @internal Sentences about code of the application that has failed. */
   readonly failure$?: Observable<string>

@@ -16,7 +16,7 @@ export interface HandOver {
   readonly run: (transfer: PlannedTransfer) => Observable<never>
 }
 
-/** Lets a leader choose a successor that can serve, and hand over while it is unhealthy. Every server has it. */
+/** Lets a leader choose a successor that can serve, and hand over while it is unwell. Every server has it. */
 export const handOverOf = (context: ServerContext): HandOver => {
   const { state$, conditions, tuning, scheduler, warn, wiring } = context
   const { reporting, takeOver, observedRank = () => ranks.wanted } = wiring.handOver ?? {}
@@ -40,5 +40,5 @@ export const handOverOf = (context: ServerContext): HandOver => {
 
 const noSuccessor: Condition = {
   _tag: 'NoSuccessor',
-  message: 'This server is unhealthy and still leads, because no other voter can take over. Mend it, or start or mend another voter.',
+  message: 'This server is unwell and still leads, because no other voter can take over. Mend it, or start or mend another voter.',
 }

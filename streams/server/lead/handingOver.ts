@@ -22,7 +22,7 @@ import { changesOf } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 
 export interface HandingOverOptions {
-  /** Replays the last. Only an unhealthy leader follows it, so a healthy server pays nothing for each step. */
+  /** Replays the last. Only an unwell leader follows it, so a healthy server pays nothing for each step. */
   readonly state$: Observable<Server>
   /** The states with another role or leader. Replays the last. */
   readonly major$: Observable<Server>

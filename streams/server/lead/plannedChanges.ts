@@ -18,7 +18,7 @@ const maxWaitMs = 5_000
 
 /**
  * A call that is bound to this term would fail at the next leader, which other calls may reach. Completes when the
- * bound calls have ended, or none has ended for an election timeout, as at an unhealthy leader.
+ * bound calls have ended, or none has ended for an election timeout, as at an unwell leader.
  */
 const boundCalls = ({ work, state$, scheduler }: Leaver): Observable<unknown> =>
   defer(() =>

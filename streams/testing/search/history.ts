@@ -3,14 +3,14 @@ import { after, type NodeId, type Term } from '../../../src/raft/ids.js'
 import { printServer } from '../../../src/raft/print.js'
 import { type ClusterHistory, clusterProperties } from '../properties.js'
 import { keyOfEntry, renamedEntry, type Renaming } from './messages.js'
-import { keyOfLog, type Host } from './host.js'
+import { keyOfLog, type SearchedHost } from './host.js'
 
 /* The part of the past that the properties of Figure 3 need. It belongs to a state of the search. */
 
 export const noHistory: ClusterHistory = { leaders: new Map(), committed: new Map() }
 
 /** Checks every property, then remembers the present facts. Returns the same history where nothing is new. */
-export const observed = (history: ClusterHistory, hosts: ReadonlyArray<Host>): ClusterHistory => {
+export const observed = (history: ClusterHistory, hosts: ReadonlyArray<SearchedHost>): ClusterHistory => {
   const cluster = hosts.map(({ server, disk }) => ({ id: server.id, server, disk }))
   for (const { name, holds } of clusterProperties) {
     if (!holds(cluster, history)) throw new InvariantViolation(name, hosts.map(({ server }) => printServer(server)).join('\n'))
@@ -39,5 +39,5 @@ export const renamedHistory = ({ leaders, committed }: ClusterHistory, to: Renam
 })
 
 /** The facts of a host that the properties look at. */
-export const viewOf = ({ server: { role, currentTerm, commitIndex, log }, disk }: Host): string =>
+export const viewOf = ({ server: { role, currentTerm, commitIndex, log }, disk }: SearchedHost): string =>
   `${role._tag === 'Leader'} ${currentTerm} ${commitIndex} ${keyOfLog(log)} ${keyOfLog(disk.log)}`

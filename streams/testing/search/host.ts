@@ -15,7 +15,7 @@ import { keyOfEntry, keyOfMessage, renamedEntry, renamedMessage, type Renaming, 
  * A server and its disk, as a value: the part of a cluster's state that belongs to one server. `HandServer` is the same
  * as an object that changes.
  */
-export interface Host {
+export interface SearchedHost {
   readonly server: Server
   /** The state that is certainly on its disk. */
   readonly disk: Recovered
@@ -41,7 +41,7 @@ export interface Host {
  *  - The request at which a match was learned becomes the last one of all: no disk loses anything here.
  *  - Heartbeats without an answer are counted to `silences`: see `silencesOf`.
  */
-export const canonical = ({ server, disk, unsynced, waiting, flushDue }: Host, silences: number): Host => {
+export const canonical = ({ server, disk, unsynced, waiting, flushDue }: SearchedHost, silences: number): SearchedHost => {
   const { acknowledged, index, pending } = server.writeProgress
   const relative = (seq: WriteSeq): WriteSeq => writeSeq(Math.max(0, seq - acknowledged))
   const role = canonicalRole(server.role, relative, silences)
@@ -99,14 +99,14 @@ const canonicalProgress = (progress: Progress, silences: number): Progress =>
   })
 
 /** The same host if no server crashes any more: only a server that starts reads the commit index on its disk. */
-export const afterLastRestart = (host: Host): Host => ({
+export const afterLastRestart = (host: SearchedHost): SearchedHost => ({
   ...host,
   disk: { ...host.disk, commitIndex: logIndex(0) },
   unsynced: host.unsynced.filter(({ _tag }) => _tag !== 'CommitIndex'),
 })
 
 /** The answers that wait here for `leader`, with new numbers, because its unanswered requests have changed. */
-export const renumbered = (host: Host, leader: NodeId, numberOf: (seq: number) => number): Host => {
+export const renumbered = (host: SearchedHost, leader: NodeId, numberOf: (seq: number) => number): SearchedHost => {
   const waiting = host.waiting.map((send) => {
     const { message } = send
     if (message._tag !== 'AppendEntriesReply' || message.to !== leader) return send
@@ -116,7 +116,7 @@ export const renumbered = (host: Host, leader: NodeId, numberOf: (seq: number) =
 }
 
 /** The same text for equal canonical hosts, and different texts for different ones. */
-export const keyOfHost = ({ server, disk, unsynced, waiting, flushDue }: Host): string => {
+export const keyOfHost = ({ server, disk, unsynced, waiting, flushDue }: SearchedHost): string => {
   const { id, currentTerm, votedFor, log, commitIndex, lastApplied, applyingIndex, role, writeProgress } = server
   return [
     `${id}${flushDue ? '!' : ''} T${currentTerm} ${votedFor} ${keyOfLog(log)} ${commitIndex} ${applyingIndex} ${lastApplied}`,
@@ -165,7 +165,7 @@ const keyOfRecord = (record: DiskRecord): string => {
 }
 
 /** The same with other names. The log begins with all servers as voters, whatever their names. */
-export const renamedHost = ({ server, disk, unsynced, waiting, flushDue }: Host, to: Renaming): Host => {
+export const renamedHost = ({ server, disk, unsynced, waiting, flushDue }: SearchedHost, to: Renaming): SearchedHost => {
   const orNull = (id: NodeId | null): NodeId | null => (id === null ? null : to(id))
   return canonical(
     {

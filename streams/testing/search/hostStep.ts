@@ -8,7 +8,7 @@ import { printEffect, printMessage } from '../../../src/raft/print.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { type DiskRecord, isOnDisk, recordsOf, written } from '../disk.js'
 import { rankOfSeq, withSeq } from './messages.js'
-import { canonical, type Host } from './host.js'
+import { canonical, type SearchedHost } from './host.js'
 
 /** The kinds of moves at one host. */
 export type HostEvent =
@@ -20,13 +20,13 @@ export type HostEvent =
 
 /** The result of an event at a host. It depends only on values, so equal events are done only once. */
 export interface HostStep {
-  readonly host: Host
+  readonly host: SearchedHost
   readonly sent: ReadonlyArray<Message>
   /** As `host`, with the original numbers of the requests. */
   readonly server: Server
 }
 
-export interface HostOptions {
+export interface SearchedHostOptions {
   readonly step: typeof checkedStep
   /**
    * True: a turn of the loop may hold several events, and `Flush` is an event that may come late. False: each event is
@@ -38,19 +38,19 @@ export interface HostOptions {
 }
 
 /** Does one event at a host while time stands still, and makes the result canonical. */
-export const stepHost = (before: Host, event: HostEvent, options: HostOptions): HostStep => {
+export const stepHost = (before: SearchedHost, event: HostEvent, options: SearchedHostOptions): HostStep => {
   const { host, sent } = takeTurn(before, event, options, 0)
   const { server } = host
   return { host: canonical(host, options.silences), sent: sent.map((message) => numbered(message, server, event)), server }
 }
 
-type TurnOptions = Pick<HostOptions, 'step' | 'longTurns'>
+type TurnOptions = Pick<SearchedHostOptions, 'step' | 'longTurns'>
 
 /**
  * Does one event at a host, at the time `at`. The state machine answers at once. Everything else that needs a call in
  * cluster.ts is an event here.
  */
-export const takeTurn = (host: Host, event: HostEvent, options: TurnOptions, at: number): Pick<HostStep, 'host' | 'sent'> => {
+export const takeTurn = (host: SearchedHost, event: HostEvent, options: TurnOptions, at: number): Pick<HostStep, 'host' | 'sent'> => {
   const turn = new HostTurn(host, options, at)
   switch (event._tag) {
     case 'Happens':
@@ -80,7 +80,7 @@ class HostTurn {
   private given: LogIndex
 
   constructor(
-    { server, disk, unsynced, waiting, flushDue }: Host,
+    { server, disk, unsynced, waiting, flushDue }: SearchedHost,
     private readonly options: TurnOptions,
     private readonly at: number,
   ) {

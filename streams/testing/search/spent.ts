@@ -1,7 +1,7 @@
 import type { Recovered } from '../../../src/raft/state/server.js'
 import { logIndex, minIndex } from '../../../src/raft/ids.js'
 import type { AppendEntries, Message, RequestVote } from '../../../src/raft/messages.js'
-import type { Host } from './host.js'
+import type { SearchedHost } from './host.js'
 
 /** What can still happen in the rest of the search. */
 export interface Outlook {
@@ -15,7 +15,7 @@ export interface Outlook {
 
 /** The state that a server cannot lose: the state on its disk, or its whole state if no server crashes any more. */
 type Sure = Pick<Recovered, 'currentTerm' | 'votedFor' | 'log' | 'commitIndex'>
-const sureOf = ({ server, disk }: Host, { crashes }: Outlook): Sure => (crashes ? disk : server)
+const sureOf = ({ server, disk }: SearchedHost, { crashes }: Outlook): Sure => (crashes ? disk : server)
 
 /**
  * True if a message can change nothing at its receiver, neither now nor later. Such a message need not be remembered,
@@ -37,7 +37,7 @@ const sureOf = ({ server, disk }: Host, { crashes }: Outlook): Sure => (crashes 
  * Tests with small bounds check after every move that spent messages stay spent, and that the search reaches the same
  * states of servers and disks with and without them.
  */
-export const isSpent = (m: Message, receiver: Host, sender: Host, outlook: Outlook): boolean => {
+export const isSpent = (m: Message, receiver: SearchedHost, sender: SearchedHost, outlook: Outlook): boolean => {
   const sure = sureOf(receiver, outlook)
   const { role, currentTerm } = receiver.server
   const knowsLastTerm = sureOf(sender, outlook).currentTerm >= outlook.lastTerm
@@ -86,7 +86,7 @@ export const isSpent = (m: Message, receiver: Host, sender: Host, outlook: Outlo
  * arrived. Its receiver has then counted the vote, or knows that its request is answered, because no follower of a
  * search is too full to answer. The receiver also knows the answer's term, unless a crash can make it forget that.
  */
-export const onceIsEnough = (m: Message, receiver: Host, outlook: Outlook): boolean => {
+export const onceIsEnough = (m: Message, receiver: SearchedHost, outlook: Outlook): boolean => {
   const keepsItsTerm = !outlook.crashes || m.term <= receiver.disk.currentTerm
   switch (m._tag) {
     case 'RequestVoteReply':
@@ -115,14 +115,23 @@ export const onceIsEnough = (m: Message, receiver: Host, outlook: Outlook): bool
  * True if the receiver's vote went to another candidate, or if this candidate has it or cannot use it any more. It does
  * not count that the receiver's log is ahead now, because a crash may take those entries away.
  */
-const isVoteDecided = ({ candidateId, term, to }: RequestVote, { votedFor }: Sure, { server: { role, currentTerm } }: Host): boolean => {
+const isVoteDecided = (
+  { candidateId, term, to }: RequestVote,
+  { votedFor }: Sure,
+  { server: { role, currentTerm } }: SearchedHost,
+): boolean => {
   if (votedFor === null) return false
   const awaitsVote = role._tag === 'Candidate' && currentTerm === term && !role.hasVoteOf(to)
   return votedFor !== candidateId || !awaitsVote
 }
 
 /** True if the follower has the message's entries, and the leader knows that. Only a new leader can remove them. */
-const bringsNothing = (m: AppendEntries, { log, commitIndex }: Sure, { server: { role } }: Host, { silenceMatters }: Outlook): boolean => {
+const bringsNothing = (
+  m: AppendEntries,
+  { log, commitIndex }: Sure,
+  { server: { role } }: SearchedHost,
+  { silenceMatters }: Outlook,
+): boolean => {
   const last = logIndex(m.prevLogIndex + m.entries.length)
   const hasEntries = log.termAt(last) === (m.entries.at(-1)?.term ?? m.prevLogTerm)
   const knowsCommit = commitIndex >= minIndex(m.leaderCommit, last)

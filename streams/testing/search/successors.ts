@@ -7,7 +7,7 @@ import type { Settings } from '../../../src/raft/settings.js'
 import { type MoveKind, pack, type SearchBounds, unpack, type Used } from './bounds.js'
 import { Canonical, sort, type StateNumbers } from './canonical.js'
 import type { Outlook } from './spent.js'
-import { type HostOptions, stepHost } from './hostStep.js'
+import { type SearchedHostOptions, stepHost } from './hostStep.js'
 import { type MoveOutcome, Tables } from './tables.js'
 
 /** A move, as numbers. During `visit`, it is the move that leads to the new state. */
@@ -21,7 +21,7 @@ export interface Move {
   permutation: number
 }
 
-export interface ExploreOptions extends HostOptions {
+export interface ExploreOptions extends SearchedHostOptions {
   readonly bounds: SearchBounds
   readonly settings: Settings
   /** True: states that differ only in the names of the servers count as one. */

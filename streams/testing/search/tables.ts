@@ -7,9 +7,9 @@ import { keyOfHistory, noHistory, observed, renamedHistory, viewOf } from './his
 import { type MoveKind, moveKinds } from './bounds.js'
 import { Interner } from './interner.js'
 import { channelOf, keyOfMessage, rankAmongUnanswered, renamedMessage, type Renaming, withSeq } from './messages.js'
-import { afterLastRestart, keyOfHost, renamedHost, renumbered, type Host } from './host.js'
+import { afterLastRestart, keyOfHost, renamedHost, renumbered, type SearchedHost } from './host.js'
 import { isSpent, onceIsEnough, type Outlook } from './spent.js'
-import { type HostEvent, type HostOptions, stepHost } from './hostStep.js'
+import { type HostEvent, type SearchedHostOptions, stepHost } from './hostStep.js'
 
 /** A new numbering of the requests that `leader` sent to `follower`: `numbers[old]` is the new number. */
 export interface Renumbering {
@@ -35,7 +35,7 @@ export interface MoveOutcome {
  * different view of the cluster.
  */
 export class Tables {
-  readonly hosts = new Interner<Host>()
+  readonly hosts = new Interner<SearchedHost>()
   readonly messages = new Interner<Message>()
   readonly histories = new Interner<ClusterHistory>()
   /** Every order of the servers: `permutations[p][i]` replaces `i`. */
@@ -56,7 +56,7 @@ export class Tables {
 
   constructor(
     readonly ids: ReadonlyArray<NodeId>,
-    private readonly options: HostOptions,
+    private readonly options: SearchedHostOptions,
     symmetry: boolean,
   ) {
     this.permutations = symmetry ? permutationsOf(ids.length) : [ids.map((_, i) => i)]
@@ -66,7 +66,7 @@ export class Tables {
     this.history(noHistory)
   }
 
-  host(host: Host): number {
+  host(host: SearchedHost): number {
     const key = keyOfHost(host)
     return this.hosts.intern(key, () => {
       this.viewOfHost.push(this.views.intern(viewOf(host), () => ''))
@@ -134,7 +134,7 @@ export class Tables {
     }
   }
 
-  private stepped(before: Host, event: HostEvent): MoveOutcome {
+  private stepped(before: SearchedHost, event: HostEvent): MoveOutcome {
     try {
       const { host, sent, server } = stepHost(before, event, this.options)
       return {
@@ -153,7 +153,7 @@ export class Tables {
    * The new numbers of a leader's requests to each follower; of all its requests if it does not lead that term any
    * more.
    */
-  private renumberingsOf({ server }: Host, after: Host['server']): ReadonlyArray<Renumbering> {
+  private renumberingsOf({ server }: SearchedHost, after: SearchedHost['server']): ReadonlyArray<Renumbering> {
     const { role, id: leader, currentTerm: term } = server
     if (role._tag !== 'Leader') return []
     return role.followers.flatMap(({ id: follower, inflight }) => {

@@ -64,7 +64,7 @@ it.each([
   [
     { conditions: [{ _tag: 'DiskFull', message: 'Full.' }] },
     'Degraded',
-    'The leader n1 is unhealthy',
+    'The leader n1 is unwell',
     ['n1: Full.', 'n2: Full.', 'n3: Full.'],
   ],
   [{ conditions: [{ _tag: 'DiskFull', message: 'Full.' }], role: 'Follower' }, 'Degraded', 'Too few voters can store', expect.any(Array)],

@@ -146,7 +146,7 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
       .filter(({ faults }) => !faults.some((fault) => first.faults.includes(fault)))
       .map(({ title, faults }) => ({ title: `${first.title} ${title}`, faults: [...first.faults, ...faults] })),
   )
-  const unhealthy = [
+  const unwell = [
     ...alone.map(({ title, faults }) => sceneOf(kind, faults, title)),
     ...pairs.map(({ title, faults }) => ({ ...sceneOf(kind, faults, title), isPair: true })),
   ]
@@ -154,8 +154,8 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
     ...[...slownesses, ...busynesses].map((slowness) => ({ ...sceneOf(kind, [], slowness), slowness })),
-    ...unhealthy,
-    ...unhealthy.filter(doesWithoutReports).map(withoutReports),
+    ...unwell,
+    ...unwell.filter(doesWithoutReports).map(withoutReports),
   ]
 }
 

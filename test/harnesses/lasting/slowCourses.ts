@@ -149,8 +149,8 @@ const noRoomAfterCut: Course = async (stage) => {
   const since = cluster.now
   hosts.leader.hasRoomForSnapshots = false
   const violations = await undisturbed(stage, () => stage.watch(15_000).then(() => judgeCommits(stage, since)))
-  const isUnhealthy = hosts.leader.use(({ replica }) => replica.health().conditions.some(({ _tag }) => _tag === 'NoRoomForSnapshot'))
-  return { violations: [...violations, ...unless(isUnhealthy === true, 'names the cause', 'The leader reports no lack of room.')] }
+  const isUnwell = hosts.leader.use(({ replica }) => replica.health().conditions.some(({ _tag }) => _tag === 'NoRoomForSnapshot'))
+  return { violations: [...violations, ...unless(isUnwell === true, 'names the cause', 'The leader reports no lack of room.')] }
 }
 
 export const slowCourses: Readonly<Record<Slowness, Course>> = {

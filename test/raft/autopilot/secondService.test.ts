@@ -7,8 +7,8 @@ import { addressOf, founding, servers, settings, statusWithData } from './sample
 
 it.each([
   ['a healthy founder that lacks it too', { missingSlices: 1 }, [n2]],
-  ['no unhealthy founder that lacks it too', { missingSlices: 1, rank: ranks.avoided }, undefined],
-  ['an unhealthy founder that has it', { missingSlices: 0, rank: ranks.avoided }, [n2]],
+  ['no unwell founder that lacks it too', { missingSlices: 1, rank: ranks.avoided }, undefined],
+  ['an unwell founder that has it', { missingSlices: 0, rank: ranks.avoided }, [n2]],
 ])('a leader outside `peers` that lacks a slice yields to %s', (_, ofFounder, successors) => {
   const start = { settings: { ...settings, peers: new Map() }, record: { founding, expelled: [] }, startedWithMembers: false }
   const state = initialState(start, { now: 0, server: servers.leading(0), address: addressOf(n1), run: undefined, missingSlices: ['old'] })

@@ -16,11 +16,11 @@ const leads = moved(leading)
 const follows = moved(following)
 const asks = moved(after(following, timeout(following.counters.electionTimer)))
 const isAskedToStand = moved(after(following, received(timeoutNow({ term: 1 }))))
-const unhealthy: HandOverEvent = { _tag: 'Conditions', conditions: [{ _tag: 'WrongClock', message: '' }] }
+const unwell: HandOverEvent = { _tag: 'Conditions', conditions: [{ _tag: 'WrongClock', message: '' }] }
 const well: HandOverEvent = { _tag: 'Conditions', conditions: [] }
 const turn: HandOverEvent = { _tag: 'TurnEnded', server: leading }
 const ended: HandOverEvent = { _tag: 'TransferEnded' }
-const handsOver = [leads, unhealthy, turn]
+const handsOver = [leads, unwell, turn]
 
 /** The time is the number of the event. */
 const play = (events: ReadonlyArray<HandOverEvent>, rank: number = ranks.wanted) =>
@@ -28,11 +28,11 @@ const play = (events: ReadonlyArray<HandOverEvent>, rank: number = ranks.wanted)
 
 it.each<[string, ReadonlyArray<HandOverEvent>, object, ReadonlyArray<NodeId>]>([
   ['a leader that is well rests', [leads, well, turn], { _tag: 'Resting' }, []],
-  ['so does an unhealthy follower', [follows, unhealthy], { _tag: 'Resting' }, []],
-  ['an unhealthy leader seeks a successor', [leads, unhealthy], { _tag: 'Seeking', since: 1 }, []],
-  ['and keeps the time since when', [unhealthy, leads, unhealthy, leads], { _tag: 'Seeking', since: 1 }, []],
+  ['so does an unwell follower', [follows, unwell], { _tag: 'Resting' }, []],
+  ['an unwell leader seeks a successor', [leads, unwell], { _tag: 'Seeking', since: 1 }, []],
+  ['and keeps the time since when', [unwell, leads, unwell, leads], { _tag: 'Seeking', since: 1 }, []],
   ['it transfers at the end of the turn', handsOver, { _tag: 'Transferring', to: n2 }, []],
-  ['one transfer at a time', [...handsOver, turn, unhealthy], { _tag: 'Transferring', to: n2 }, []],
+  ['one transfer at a time', [...handsOver, turn, unwell], { _tag: 'Transferring', to: n2 }, []],
   ['after a failed transfer it tries the next voter', [...handsOver, ended, turn], { _tag: 'Transferring', to: n3, since: 1 }, [n2]],
   ['a recovery ends the transfer, which counts as an attempt', [...handsOver, well], { _tag: 'Resting' }, [n2]],
   ['so does the end of the lead', [...handsOver, follows, ended], { _tag: 'Resting' }, [n2]],
@@ -44,7 +44,7 @@ it.each<[string, ReadonlyArray<HandOverEvent>, object, ReadonlyArray<NodeId>]>([
   expect(play(events)).toMatchObject({ phase, attempts: { tried } })
 })
 
-it('a leader must stay beside voters that are as unhealthy', () => {
+it('a leader must stay beside voters that are as unwell', () => {
   expect(play(handsOver, ranks.unable).phase).toMatchObject({ _tag: 'Seeking', mustStay: true })
 })
 

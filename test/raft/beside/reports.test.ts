@@ -24,7 +24,7 @@ describe('a follower', () => {
   ]
   const fitness = (fields: object) => tell(n2, { _tag: 'Fitness', missingSlices: 0, unapplied: 0, electionPriority: 100, ...fields })
   const lacksSlice: Own = { missingSlices: 1 }
-  const unhealthy: Own = { conditions: [{ _tag: 'WrongClock', message: '' }] }
+  const unwell: Own = { conditions: [{ _tag: 'WrongClock', message: '' }] }
   const committed: Own = { message: appendEntries({ term: 1, leaderCommit: 9 }) }
   const unable = tell(n2, { _tag: 'Conditions', rank: ranks.unable, stores: true })
 
@@ -37,10 +37,10 @@ describe('a follower', () => {
     ['but not to a former leader', [heard(0, lacksSlice, follower({ log: [1], T: 2 }))], []],
     ['has a heartbeat to apply a commit', [heard(0), heard(100, committed)], []],
     ['and then reports what it has not applied', [heard(0), heard(100, committed), heard(200, committed)], [fitness({ unapplied: 9 })]],
-    ['reports a condition, with the lowest priority', [heard(0, unhealthy)], [fitness({ electionPriority: 0 }), unable]],
-    ['keeps that priority after the condition', [heard(0, unhealthy), heard(9_999)], [fitness({ electionPriority: 0 })]],
-    ['for ten seconds', [heard(0, unhealthy), heard(10_000)], []],
-    ['without entries says nothing', [heard(0, unhealthy, follower({ T: 1 }))], []],
+    ['reports a condition, with the lowest priority', [heard(0, unwell)], [fitness({ electionPriority: 0 }), unable]],
+    ['keeps that priority after the condition', [heard(0, unwell), heard(9_999)], [fitness({ electionPriority: 0 })]],
+    ['for ten seconds', [heard(0, unwell), heard(10_000)], []],
+    ['without entries says nothing', [heard(0, unwell, follower({ T: 1 }))], []],
   ])('%s', (_, happenings, effects) => {
     expect(play(protocol, happenings)[1]).toEqual(effects)
   })
@@ -52,10 +52,10 @@ describe('a leader', () => {
     from(id, { _tag: 'Fitness', missingSlices: 0, unapplied, electionPriority: 100 }),
     leader(),
   ]
-  const unhealthy: Happening<ReportEvent> = [from(n2, { _tag: 'Conditions', rank: 2, stores: false }), leader()]
+  const unwell: Happening<ReportEvent> = [from(n2, { _tag: 'Conditions', rank: 2, stores: false }), leader()]
 
   it.each<[string, Happenings, Server, Partial<Fitness>]>([
-    ['joins both kinds of reports', [behind(3), unhealthy], leader(), { unapplied: 3, rank: 2, stores: false }],
+    ['joins both kinds of reports', [behind(3), unwell], leader(), { unapplied: 3, rank: 2, stores: false }],
     ['goes by the last report of a kind', [behind(3), behind(1)], leader(), { unapplied: 1 }],
     ['keeps the followers apart', [behind(3, n3)], leader(), {}],
     ['keeps a report for five heartbeats of answers', [behind(3)], answeredAt(499), { unapplied: 3 }],

@@ -64,7 +64,7 @@ export interface ClientTuning {
    * heartbeat. Default 30,000.
    */
   readonly watchIdleMs: number
-  /** Default `defaultClock`. */
+  /** The clock for its timers. Default: real time, or the virtual time inside `TestScheduler.run`. */
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1). Default `Math.random`. */
   readonly random: () => number

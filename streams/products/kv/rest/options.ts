@@ -155,7 +155,7 @@ export interface KvHttpTuning extends Partial<ClientPortTuning> {
   readonly keepAliveMs: number
   /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (warning: string) => void
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler: SchedulerLike
 }
 

@@ -34,7 +34,7 @@ export interface KvServerOptions extends Omit<
   'stateMachine' | 'stateMachineVersion' | 'snapshots' | 'codec' | 'forwardProposals' | 'answer'
 > {
   /**
-   * Limits that differ from `defaultLimits`. They must be the same on every server of the cluster. They count until the
+   * Limits that differ from the defaults. They must be the same on every server of the cluster. They count until the
    * log has set limits.
    */
   readonly limits?: Partial<KvLimits>

@@ -21,9 +21,9 @@ import { inPieces, snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapsh
 
 /** The options of `kvStateMachine`. */
 export interface KvStateMachineOptions {
-  /** Limits that differ from `defaultLimits`. They must be the same on every server of the cluster. */
+  /** Limits that differ from the defaults. They must be the same on every server of the cluster. */
   readonly limits?: Partial<KvLimits>
-  /** Default `realClock`. */
+  /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike
   /** The most commands that are applied before other work gets a turn. Default 512, a few milliseconds of work. */
   readonly maxAppliesPerSlice?: number
@@ -39,7 +39,7 @@ export interface KvStateMachineOptions {
  */
 export interface KvStateMachine {
   /**
-   * For `createRaft`, and for one server only. Commands are encoded by `encodeRequest`, snapshots by `encodeSnapshot`.
+   * For `createRaft`, and for one server only. Commands are encoded by `encodeRequest`.
    */
   readonly stateMachine: StateMachine<Uint8Array, KvResult>
   /**

@@ -9,12 +9,12 @@ import {
   segmentsAfter,
 } from '../../../../src/products/store/archive/names.js'
 import { messageOf } from '../../../storage/disk/errors.js'
-import { callOnce, callWithRetries, hasCode, type CallContext } from './calls.js'
+import { callOnce, callWithRetries, hasCode, type SinkCallContext } from './calls.js'
 import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
 
 /* How a reader lists and gets objects. It tells a sink that fails from an object that is missing. */
 
-export interface SinkAccess extends CallContext {
+export interface SinkAccess extends SinkCallContext {
   readonly sink: ArchiveSink
   /** Receives the number of objects that a running listing has found. */
   readonly onListed?: (count: number) => void

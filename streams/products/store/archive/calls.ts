@@ -59,7 +59,7 @@ export const hasCode = (error: unknown, ...codes: ReadonlyArray<string>): boolea
 const isLasting = (error: unknown): boolean =>
   error instanceof SinkRefusal || hasCode(error, 'EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'ENAMETOOLONG', 'ERR_INVALID_ARG_VALUE')
 
-export interface CallContext {
+export interface SinkCallContext {
   readonly scheduler: SchedulerLike
   readonly signal?: Signal | undefined
   /** Receives each error that is followed by another attempt. */
@@ -79,11 +79,11 @@ const attempt = <T>(scheduler: SchedulerLike, request: Request<T>): Observable<T
 const unlessAborted = <T>(signal: Signal | undefined, answer$: Observable<T>): Promise<T> =>
   firstValueFrom(race(whenAborted(signal).pipe(mergeMap((reason) => throwError(() => reason))), answer$))
 
-export const callOnce = <T>({ scheduler, signal }: CallContext, request: Request<T>): Promise<T> =>
+export const callOnce = <T>({ scheduler, signal }: SinkCallContext, request: Request<T>): Promise<T> =>
   unlessAborted(signal, attempt(scheduler, request))
 
 /** Calls a sink, and retries with backoff for a minute after its first error. A lasting error gets two retries. */
-export const callWithRetries = <T>({ scheduler, signal, onRetry }: CallContext, request: Request<T>): Promise<T> => {
+export const callWithRetries = <T>({ scheduler, signal, onRetry }: SinkCallContext, request: Request<T>): Promise<T> => {
   let failedAt: number | undefined
   const delay = (error: unknown, count: number): Observable<unknown> => {
     failedAt ??= scheduler.now()

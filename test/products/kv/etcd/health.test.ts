@@ -3,7 +3,7 @@ import { firstValueFrom, NEVER, of } from 'rxjs'
 import { votersOnly } from '../../../../src/raft/state/configuration.js'
 import type { EtcdContext } from '../../../../streams/products/kv/etcd/context.js'
 import { healthAt } from '../../../../streams/products/kv/etcd/health.js'
-import { serverHealth } from '../../../../streams/products/kv/health.js'
+import { serverHealth } from '../../../../streams/products/kv/monitor/health.js'
 
 interface Asked {
   readonly reason?: string

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { groupIn } from '../../../../src/products/kv/shards/map.js'
-import { eventsOfGroups } from '../../../../streams/products/kv/eventLog/alarms.js'
+import { eventsOfGroups } from '../../../../streams/products/kv/monitor/alarms.js'
 import { ids, last, record } from '../../kv/server/cluster.js'
 import { machinesOf } from '../../kv/shards/cluster.js'
 import { put, spoiling } from './spoiling.js'

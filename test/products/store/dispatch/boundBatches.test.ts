@@ -55,7 +55,7 @@ describe.each(['whileLeading', 'singleton'] as const)('a command at a leader tha
     expect([ends, sums()]).toEqual([['Reduced', '|'], [1]])
   })
 
-  it('does not fail if the leader is unhealthy and hands over by itself, nor does a later one', () => {
+  it('does not fail if the leader is unwell and hands over by itself, nor does a later one', () => {
     const { make, leader, run } = storeCluster({ counter })
     const conditions = new Map(ids.map((id) => [id, new Conditions()]))
     for (const id of ids) make(id, {}, { shared: { conditions: conditions.get(id)! } }).start()

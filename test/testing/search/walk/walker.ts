@@ -17,7 +17,7 @@ import { restart, type Server } from '../../../../src/raft/state/server.js'
 import { emptyDisk } from '../../../../streams/testing/disk.js'
 import { changeOf } from '../../../../streams/testing/transcriptCommands.js'
 import { noHistory, observed } from '../../../../streams/testing/search/history.js'
-import type { Host } from '../../../../streams/testing/search/host.js'
+import type { SearchedHost } from '../../../../streams/testing/search/host.js'
 import { type HostEvent, takeTurn } from '../../../../streams/testing/search/hostStep.js'
 import { commandOf } from '../../../../streams/testing/search/tables.js'
 
@@ -41,7 +41,7 @@ export class Walker {
   now = 0
   /** The number of timeouts and pre-votes that have passed because a server waited. */
   waited = 0
-  private hosts = new Map<NodeId, Host>()
+  private hosts = new Map<NodeId, SearchedHost>()
   private waits = new Map<NodeId, ElectionWait>()
   private inFlight: Message[] = []
   private history = noHistory

@@ -1,6 +1,6 @@
 import { ResultTooLarge } from '../../../../../src/products/store/query/limits.js'
 import { withRowWatcher } from '../../../../../src/products/store/table/rowText.js'
-import { isOldSpaceFull } from '../../../../replica/heapLimit.js'
+import { isOldSpaceFull } from '../../../../base/heapLimit.js'
 
 /** The heap is checked each time that a function has read rows with this many characters. */
 const checkedLength = 1 << 18

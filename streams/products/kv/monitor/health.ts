@@ -1,11 +1,11 @@
-import { otherHistoryText } from '../../../src/raft/autopilot/otherHistories.js'
-import { refusedLeader } from '../../../src/raft/rules/otherHistory.js'
-import { isVoter, membersOf, noMembers } from '../../../src/raft/state/configuration.js'
-import { present } from '../../base/rx/present.js'
-import type { Gateway } from './gateway/gateway.js'
-import type { KvServer } from './server/kvServer.js'
-import type { ReplicaHealth } from '../../replica/health.js'
-import type { Raft } from '../../server/contract/raftServer.js'
+import { otherHistoryText } from '../../../../src/raft/autopilot/otherHistories.js'
+import { refusedLeader } from '../../../../src/raft/rules/otherHistory.js'
+import { isVoter, membersOf, noMembers } from '../../../../src/raft/state/configuration.js'
+import { present } from '../../../base/rx/present.js'
+import type { Gateway } from '../gateway/gateway.js'
+import type { KvServer } from '../server/kvServer.js'
+import type { ReplicaHealth } from '../../../replica/health.js'
+import type { Raft } from '../../../server/contract/raftServer.js'
 
 /** What a key/value server knows of its health without asking another one. REST and etcd only put it in their words. */
 export interface ServerHealth extends Pick<ReplicaHealth, 'isLive' | 'reason'> {

@@ -95,7 +95,7 @@ export const automaticRuntime = (
   const { id, data, listen, network: own, scheduler = defaultClock } = options
   const { port, tcp$, beside } = own === undefined ? overTcp(options, hooks) : overBytes(options, own, hooks)
   if (hooks.port === undefined) for (const warning of optionWarnings(options)) events.notice(warning)
-  const kept = withFounderTest(id, keptBy(options, events, { id, notify: notifying(events, conditions), ...disk }))
+  const kept = withFounderTest(id, storageFor(options, events, { id, notify: notifying(events, conditions), ...disk }))
   const localData = listen === null && data !== null ? data : undefined
   const settings = { ...options, clientPort, localData, hasOwnStorage: options.storage !== undefined }
   const autopilot = new Autopilot({ ...settings, scheduler, port, conditions, ...kept }, events)
@@ -153,7 +153,7 @@ export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ 
 type Kept = Pick<AutopilotOptions, 'storage' | 'record'>
 
 /** The log and the founding of a replica: in its data directory, or in a user's own storage. */
-const keptBy = ({ id, cluster, data, storage: own }: ResolvedReplica, events: Events, disk: DiskOptions): Kept => {
+const storageFor = ({ id, cluster, data, storage: own }: ResolvedReplica, events: Events, disk: DiskOptions): Kept => {
   const { fileSystem } = disk
   if (own !== undefined) {
     const { storage, record } = replicaMap(own.database, { id, cluster }, events.notice)

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { oldSpaceOf } from '../../streams/replica/heapLimit.js'
+import { oldSpaceOf } from '../../streams/base/heapLimit.js'
 
 const MiB = 2 ** 20
 
