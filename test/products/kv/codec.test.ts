@@ -170,7 +170,7 @@ describe('encoding', () => {
 })
 
 describe('the golden bytes', () => {
-  const file = new URL('golden/codec.txt', `file://${process.cwd()}/test/kv/`)
+  const file = new URL('golden/codec.txt', import.meta.url)
   const lines = golden.map(([name, bytes]) => `${name} ${Buffer.from(bytes).toString('hex')}`)
   if (process.env['GOLDEN'] === 'write') writeFileSync(file, lines.join('\n') + '\n')
 
