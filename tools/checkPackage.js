@@ -14,7 +14,7 @@ import { parseArgs, promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inBrowser } from './browsers.js'
-import { brokenLinks, missingExamples, sourcesAndMaps } from './packedFiles.js'
+import { brokenLinks, missingApiPages, missingExamples, sourcesAndMaps } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { unexportable, unhelpfulErrors } from './userTypes.js'
@@ -222,6 +222,7 @@ const using = {
     'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
   }),
   'it has each example that its manual names': () => refuseAny(missingExamples(packed)),
+  'it has the API reference of each entry point': () => refuseAny(missingApiPages(packed)),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'it has neither sources nor maps': () => refuseAny(sourcesAndMaps(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),

@@ -19,18 +19,28 @@ export const anchorOf = (heading) =>
 const anchorsIn = (page) => [...page.replace(/```[\s\S]*?```/g, '').matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading))
 
 /** `page → target` for each relative link to a missing file or a missing heading. */
-export const brokenLinks = (folder) =>
-  filesIn(folder, '.md').flatMap((path) =>
-    linksIn(readFileSync(path, 'utf8'))
+export const brokenLinks = (folder) => {
+  const texts = new Map(filesIn(folder, '.md').map((path) => [path, readFileSync(path, 'utf8')]))
+  const anchors = new Map([...texts].map(([path, text]) => [path, new Set(anchorsIn(text))]))
+  return [...texts].flatMap(([path, text]) =>
+    linksIn(text)
       .filter((target) => !/^[a-z]+:/.test(target))
       .filter((target) => {
         const [file, anchor] = target.split('#')
         const to = file === '' ? path : join(dirname(path), file)
         if (!existsSync(to)) return true
-        return anchor !== undefined && to.endsWith('.md') && !anchorsIn(readFileSync(to, 'utf8')).includes(anchor)
+        return anchor !== undefined && to.endsWith('.md') && !anchors.get(to)?.has(anchor)
       })
       .map((target) => `${relative(folder, path)} → ${target}`),
   )
+}
+
+/** The pages of the API reference that are missing. Each entry point has one. */
+export const missingApiPages = (folder) =>
+  Object.keys(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).exports)
+    .filter((entry) => /^\.(?:\/\w+)?$/.test(entry))
+    .map((entry) => `docs/api/${entry.slice('./'.length) || 'rxraft'}.md`)
+    .filter((page) => !existsSync(join(folder, page)))
 
 /** `page → path` for each example that a page names, and that is missing. The changelog may name former ones. */
 export const missingExamples = (folder) =>

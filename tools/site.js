@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { context } from 'esbuild'
 import { build } from 'vitepress'
-import { writeApi } from './site/api.js'
 import { built, root, site, source } from './site/folders.js'
 import { checkInBrowser } from './site/inBrowser.js'
 import { brokenLinks } from './site/links.js'
@@ -16,9 +15,8 @@ import { copyPages, writePlayground } from './site/pages.js'
 const { values } = parseArgs({ options: { serve: { type: 'boolean' }, check: { type: 'boolean' } } })
 
 rmSync(site, { recursive: true, force: true })
-copyPages(root, ['README.md', 'CONTRIBUTING.md', 'SECURITY.md'], source)
+copyPages(root, ['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'docs/api/README.md'], source)
 await writePlayground(join(source, 'public/playground'))
-await writeApi(root, join(source, 'api'))
 await build(join(root, 'tools/site'))
 
 const broken = brokenLinks(built)

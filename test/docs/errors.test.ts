@@ -9,19 +9,18 @@ import type { MembershipError } from '../../streams/sinks/membershipProgress.js'
 import type { ProposalError } from '../../streams/sinks/proposal.js'
 import type { ReadError } from '../../streams/sinks/reading.js'
 import type { DispatchError } from '../../streams/products/store/dispatch/dispatch.js'
+import { apiEntries } from './api.js'
 
-const page = readFileSync(new URL('../../docs/errors.md', import.meta.url), 'utf8')
-const [ofPrograms = ''] = page.split('## HTTP')
-const missing = (names: ReadonlyArray<string>): ReadonlyArray<string> => names.filter((name) => !ofPrograms.includes(`\`${name}\``))
+const entries = apiEntries()
 
-it('docs/errors.md names every class of errors that the package exports', async () => {
-  const entries = readdirSync(new URL('../project/surface', import.meta.url)).map((name) => name.replace('.txt', ''))
-  const modules = await Promise.all(entries.map((entry) => import(`../../streams/${entry}.js`) as Promise<Record<string, unknown>>))
+it('docs/api describes every class of errors that the package exports', async () => {
+  const files = readdirSync(new URL('../project/surface', import.meta.url)).map((name) => name.replace('.txt', ''))
+  const modules = await Promise.all(files.map((entry) => import(`../../streams/${entry}.js`) as Promise<Record<string, unknown>>))
   const classes = modules.flatMap((module) =>
     Object.entries(module).flatMap(([name, value]) => (typeof value === 'function' && value.prototype instanceof Error ? [name] : [])),
   )
   expect(classes.length).toBeGreaterThan(15)
-  expect(missing(classes)).toEqual([])
+  expect(classes.filter((name) => !entries.some((entry) => entry.name === name && entry.description !== ''))).toEqual([])
 })
 
 type Failure = ClientError | DispatchError | MembershipError | ProposalError | ReadError | TransferError | WatchError
@@ -76,10 +75,14 @@ it('and every reason of them', () => {
     Unsupported: true,
     WrongIdentity: true,
   }
-  expect(missing(Object.keys(reasons))).toEqual([])
+  const ofErrors = entries.filter(({ name, description }) => /^\w+(?:Error|Failure|Reason)\b/.test(name) && description !== '')
+  const isDescribed = (tag: string): boolean =>
+    ofErrors.some(({ name, description }) => name.endsWith(`.${tag}`) || description.includes(`\`${tag}\``))
+  expect(Object.keys(reasons).filter((tag) => !isDescribed(tag))).toEqual([])
 })
 
-it('and every reason that the command line adds', () => {
+it('docs/kv/errors.md names every reason that the command line adds', () => {
+  const page = readFileSync(new URL('../../docs/kv/errors.md', import.meta.url), 'utf8')
   const folder = new URL('../../cli/', import.meta.url)
   const forms = [/\b(?:refused|usage|unknown)\(\s*'(\w+)'/g, /_tag: '(\w+)',\s+message\b/g, /class (\w+) extends Error/g]
   const reasons = readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -11,13 +11,13 @@ const anchorOf = (heading: string): string =>
   heading
     .replaceAll(/[`*]/g, '')
     .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N} -]/gu, '')
+    .replaceAll(/[^\p{L}\p{N}_ -]/gu, '')
     .replaceAll(' ', '-')
 
-const anchorsIn = (path: string): ReadonlyArray<string> =>
-  linesOutsideCode({ path, text: readFileSync(join(root, path), 'utf8') }).flatMap(({ line }) =>
-    [...line.matchAll(/^#+ (.*)$/g)].map(([, heading = '']) => anchorOf(heading)),
-  )
+const anchorsIn = (page: Page): ReadonlySet<string> =>
+  new Set(linesOutsideCode(page).flatMap(({ line }) => [...line.matchAll(/^#+ (.*)$/g)].map(([, heading = '']) => anchorOf(heading))))
+
+const anchors = new Map(pages().map((page) => [page.path, anchorsIn(page)]))
 
 /** A page, or a section of it. */
 interface Place {
@@ -26,7 +26,8 @@ interface Place {
 }
 
 const exists = ({ path, anchor }: Place): boolean =>
-  existsSync(join(root, path)) && (anchor === undefined || anchorsIn(path).includes(anchor))
+  existsSync(join(root, path)) &&
+  (anchor === undefined || (anchors.get(path) ?? anchorsIn({ path, text: readFileSync(join(root, path), 'utf8') })).has(anchor))
 
 /**
  * The places that code names: `docs/a.md`, `docs/a.md#b`, `docs/a.md, "B"`, `"B" in docs/a.md`, and the links of the

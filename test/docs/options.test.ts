@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { WebSocket } from 'ws'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
@@ -8,56 +7,53 @@ import { resolvedServeStore } from '../../streams/products/store/serve/options.j
 import { resolvedStore } from '../../streams/products/store/options.js'
 import { resolvedConnect } from '../../streams/products/store/page/options.js'
 import { defaults as simulationDefaults } from '../../streams/products/store/simulate/options.js'
-import { defaultsIn, numbersIn } from './defaults.js'
 import { defaultStateLimit } from '../../streams/products/store/log/warnings.js'
+import { apiEntries, statedDefaultsOf } from './api.js'
+import { numbersIn } from './defaults.js'
 
-const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-
-describe('docs/options.md', () => {
-  const page = read('docs/options.md')
-
-  it('has every option of a server with its default', () => {
+describe('the doc comments state the defaults that the code has', () => {
+  it('for a server', () => {
     const plain = Object.entries(defaultTuning).filter(([, value]) => ['number', 'boolean'].includes(typeof value))
-    const { everyEntries, everyBytes } = defaultSnapshots
-    expect(defaultsIn(page)).toEqual({
-      ...Object.fromEntries(plain),
-      forwardProposals: false,
-      'snapshots.everyEntries': everyEntries,
-      'snapshots.everyBytes': everyBytes,
-    })
+    expect(statedDefaultsOf('RaftOptions')).toMatchObject({ ...Object.fromEntries(plain), forwardProposals: false })
   })
 
-  it('has those that are neither a number nor true or false', () => {
+  it('for the options of a server that are neither a number nor true or false', () => {
+    const descriptionOf = (option: string) => apiEntries().find(({ name }) => name === `RaftOptions.${option}`)?.description
     const { min, max } = defaultTuning.electionTimeoutMs
-    expect(page).toContain(`| \`electionTimeoutMs\` | ${min} to ${max} |`)
-    expect(page).toContain('| `leases` | null |')
+    expect(descriptionOf('electionTimeoutMs')).toContain(`Default ${min} to ${max}`)
+    expect(descriptionOf('leases')).toMatch(/Default:? `?null/)
   })
-})
 
-describe('the references of the store', () => {
-  const section = (page: string, heading: string): string => read(`docs/${page}.md`).split(`# ${heading}\n`)[1]!.split('\n#')[0]!
+  it('for snapshots', () => {
+    const { everyEntries, everyBytes } = defaultSnapshots
+    expect(statedDefaultsOf('SnapshotOptions')).toMatchObject({ everyEntries, everyBytes })
+  })
 
-  it('have every option and limit of stores and pages with its default, and all limits in one table', () => {
-    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(resolvedServeStore({ port: 0, authenticate: () => true }))
-    const { maxPending, connectTimeoutMs } = resolvedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
-    expect(defaultsIn(section('pages-reference', 'Options of `serveStore`'))).toEqual({ heartbeatMs, reauthenticateMs })
-    expect(defaultsIn(section('pages-reference', 'Options of `connectStore`'))).toEqual({ connectTimeoutMs })
-
+  it('for a store', () => {
     const store = resolvedStore({ slices: {} } as never)
     const { sessionTtlMs, hashCheckMs, drainMs } = store
-    expect(defaultsIn(section('store-reference', 'Options of a store'))).toMatchObject({ sessionTtlMs, hashCheckMs, drainMs })
-
-    const storeLimits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => name.startsWith('max')))
-    const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
+    const limits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => name.startsWith('max')))
     const maxStateBytes = defaultStateLimit(undefined)
-    const limits = defaultsIn(section('production', 'Limits'))
-    expect(limits).toEqual({ ...serveLimits, ...storeLimits, maxStateBytes, maxCommandBytes, maxReads, maxLogBytes })
-    expect(section('production', 'Limits')).toContain(`one page, and its default is ${maxPending.toLocaleString('en')} |`)
+    expect(statedDefaultsOf('StoreOptions')).toMatchObject({ ...limits, maxStateBytes, sessionTtlMs, hashCheckMs, drainMs })
   })
 
-  it('have the limits of healing and of a simulation with their defaults', () => {
-    const [{ removeAfterMs: _, ...healing }, { eventuallyMs: __, startsAt: ___, ...simulation }] = [defaultHealing, simulationDefaults]
-    expect(defaultsIn(section('healing', 'Healing'))).toEqual(healing)
-    expect(defaultsIn(section('simulate-store-reference', 'Options of a simulation'))).toEqual(simulation)
+  it('for serveStore', () => {
+    const { port: _, ...defaults } = numbersIn(resolvedServeStore({ port: 0, authenticate: () => true }))
+    expect(statedDefaultsOf('ServeStoreOptions')).toMatchObject(defaults)
+  })
+
+  it('for connectStore', () => {
+    const { maxPending, connectTimeoutMs } = resolvedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
+    expect(statedDefaultsOf('ConnectOptions')).toMatchObject({ maxPending, connectTimeoutMs })
+  })
+
+  it('for healing', () => {
+    const { removeAfterMs: _, ...healing } = defaultHealing
+    expect(statedDefaultsOf('Healing')).toMatchObject(healing)
+  })
+
+  it('for a simulation', () => {
+    const { eventuallyMs: _, startsAt: __, ...simulation } = simulationDefaults
+    expect(statedDefaultsOf('SimulateStoreOptions')).toMatchObject(simulation)
   })
 })

@@ -20,8 +20,8 @@ export const pages = (): ReadonlyArray<Page> =>
     .sort()
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
 
-/** The pages in docs that the package has, also those in its folders. */
-export const manualPages = (): ReadonlyArray<Page> => pages().filter(({ path }) => /^docs\/(?!inside\/)/.test(path))
+/** The pages in docs that the package has, also those in its folders, but not the generated API reference. */
+export const manualPages = (): ReadonlyArray<Page> => pages().filter(({ path }) => /^docs\/(?!inside\/|api\/)/.test(path))
 
 /** The lines of a page outside of its code blocks, each with its number. */
 export const linesOutsideCode = ({ text }: Page): ReadonlyArray<{ readonly line: string; readonly number: number }> => {

@@ -1,7 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Each block of TypeScript on the pages of a checkout, as a file: `docs/kv/kv.md.12.ts`. Lines keep their numbers. */
+/**
+ * Each block of TypeScript on the pages of a checkout, as a file: `docs/kv/kv.md.12.ts`. Lines keep their numbers.
+ * The blocks of docs/api are left out, because they are copies of signatures and doc comments.
+ */
 export const blocksIn = (root: string): ReadonlyMap<string, string> => {
   const pages = ['README.md', ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`)]
   const blocksOf = (page: string): ReadonlyArray<readonly [string, string]> => {
@@ -11,5 +14,5 @@ export const blocksIn = (root: string): ReadonlyMap<string, string> => {
       return [`${page}.${line}.ts`, '\n'.repeat(line) + code!]
     })
   }
-  return new Map(pages.filter((page) => page.endsWith('.md')).flatMap(blocksOf))
+  return new Map(pages.filter((page) => page.endsWith('.md') && !page.startsWith('docs/api/')).flatMap(blocksOf))
 }

@@ -6,26 +6,41 @@ import { createMarkdownRenderer } from 'vitepress'
 import { source } from './folders.js'
 import { markdown } from './markdown.js'
 
-/** What the first eight results of a search must include. */
+/** The address of a section of any guide, with these words in its page's name or its titles. */
+const guideOn = (words) => new RegExp(`/docs/(?=[\\w-]+\\.html).*(?:${words})`, 'i')
+const anyGuide = guideOn('')
+
+/** What the first eight results of a search must include. A result is its address, and then its titles. */
 const searches = {
-  openStore: ['docs/replicas.html', 'api/rxraft/node.html#openstore'],
-  createRaft: ['docs/streams.html', 'api/rxraft.html#createraft'],
-  createClient: ['api/rxraft/kv/#createclient'],
-  step: ['api/rxraft/core.html#step'],
-  apply$: ['api/rxraft.html#apply'],
-  table: ['docs/tables.html', 'api/rxraft/store.html#table'],
+  openStore: [anyGuide, 'api/node.html#openstore '],
+  createRaft: [anyGuide, 'api/rxraft.html#createraft '],
+  createClient: ['api/kv.html#createclient '],
+  step: ['api/core.html#step '],
+  apply$: ['api/rxraft.html#raftapply '],
+  table: ['docs/tables.html', 'api/store.html#table '],
+  outcomes: ['api/rxraft.html#scanserveroutcomes '],
+  idempotent: [guideOn('idempotency')],
+  'how do I restore a backup?': [guideOn('restor|backup')],
 }
+
+const resultsIn = (page) =>
+  page.locator('.VPLocalSearchBox a.result').evaluateAll((links) => links.map((link) => `${link.href} ${link.getAttribute('aria-label')}`))
 
 const checkSearch = async (page) => {
   await page.getByRole('button', { name: 'Search' }).click()
+  const results = page.locator('.VPLocalSearchBox a.result')
+  const misses = []
   for (const [query, expected] of Object.entries(searches)) {
+    await page.locator('#localsearch-input').fill('')
+    await results.first().waitFor({ state: 'detached' })
     await page.locator('#localsearch-input').fill(query)
-    const results = page.locator('.VPLocalSearchBox a.result')
-    await results.first().locator('mark', { hasText: query }).first().waitFor()
-    const first = (await results.evaluateAll((links) => links.map(({ href }) => href))).slice(0, 8)
-    const missing = expected.filter((address) => !first.some((found) => found.includes(address)))
-    assert.deepEqual(missing, [], `A search for ${query} finds first:\n${first.join('\n')}`)
+    await results.first().waitFor()
+    const first = (await resultsIn(page)).slice(0, 8)
+    const isFound = (wanted) => first.some((found) => (wanted instanceof RegExp ? wanted.test(found) : found.includes(wanted)))
+    const missing = expected.filter((wanted) => !isFound(wanted))
+    if (missing.length > 0) misses.push(`A search for "${query}" misses ${missing.join(', ')}. It finds first:\n${first.join('\n')}`)
   }
+  assert.ok(misses.length === 0, misses.join('\n\n'))
   await page.keyboard.press('Escape')
 }
 
@@ -47,7 +62,7 @@ export const checkInBrowser = async (origin) => {
     page.on('request', (request) => !request.url().startsWith(origin) && faults.push(`asks for ${request.url()}`))
     await page.goto(origin, { waitUntil: 'networkidle' })
     await checkSearch(page)
-    await page.locator('.VPSidebar a[href$="replicas.html"]').click()
+    await page.locator('.VPSidebar a[href$="production.html"]').click()
     await page.locator('.VPDocAsideOutline a').first().waitFor()
     await page.locator('.VPNavBar').getByRole('link', { name: 'Playground' }).click()
     await page.locator('a[href$="/docs/raft-in-marbles.html#the-playground"]').first().waitFor({ state: 'attached' })

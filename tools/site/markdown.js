@@ -1,21 +1,10 @@
 /** Makes VitePress read Markdown as GitHub does. */
 import { anchorOf } from '../packedFiles.js'
 
-/** The tags that pages and the API reference use. Any other `<T>` is text. */
+/** The tags that pages use. Any other `<T>` is text. */
 const onlyKnownTags = (html) => html.replace(/<(?!!--|\/?(?:a|br|details|img|kbd|sub|summary|sup)[\s/>])/g, '&lt;')
 
-/** TypeDoc ends a heading with its anchor, `{#name}`. */
-const takeAnchors = ({ tokens }) => {
-  for (const [i, token] of tokens.entries()) {
-    const found = token.type === 'heading_open' && /^(.*) \{#(\S+)\}$/.exec(tokens[i + 1].content)
-    if (!found) continue
-    tokens[i + 1].content = found[1]
-    token.attrSet('id', found[2])
-  }
-}
-
 const config = (md) => {
-  md.core.ruler.after('block', 'anchors of TypeDoc', takeAnchors)
   md.renderer.rules.html_block = md.renderer.rules.html_inline = (tokens, i) => onlyKnownTags(tokens[i].content)
   // Vue gets each page as a string, and not as a template. So `{{` is text, and the build is much faster.
   const render = md.renderAsync.bind(md)

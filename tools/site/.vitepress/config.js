@@ -21,8 +21,8 @@ export default {
   vite: { build: { chunkSizeWarningLimit: 4_000 } },
   themeConfig: {
     nav: [
-      { text: 'Manual', link: '/docs/', activeMatch: '^/(?!docs/inside/)(docs|marbles|examples)/' },
-      { text: 'API', link: '/api/', activeMatch: '^/api/' },
+      { text: 'Manual', link: '/docs/', activeMatch: '^/(?!docs/(inside|api)/)(docs|marbles|examples)/' },
+      { text: 'API', link: '/docs/api/', activeMatch: '^/docs/api/' },
       { text: 'Playground', link: '/playground/index.html', target: '_self' },
       { text: 'Inside', link: '/docs/inside/', activeMatch: '^/docs/inside/' },
       { text: 'Changelog', link: '/CHANGELOG' },
@@ -31,7 +31,7 @@ export default {
       '/': contentsOf('docs'),
       '/docs/kv/': contentsOf('docs/kv'),
       '/docs/inside/': contentsOf('docs/inside'),
-      '/api/': contentsOf('api'),
+      '/docs/api/': contentsOf('docs/api'),
     },
     outline: [2, 3],
     search,

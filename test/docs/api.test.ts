@@ -1,0 +1,22 @@
+import { expect, it } from '@jest/globals'
+import { apiEntries, statedDefaultsOf } from './api.js'
+
+const names = apiEntries().map(({ name }) => name)
+
+it.each([
+  ['a mapped base', 'RaftOptions.maxReads'],
+  ['`Omit` in an intersection', 'openStore.heartbeatMs'],
+  ['an unexported base', 'Store.schedule'],
+  ['an augmented module', 'ReplicaHealth.formerCode'],
+  ['the reasons of an error', 'ProposalError.NotLeader'],
+])('docs/api has the members that come from %s', (_, name) => {
+  expect(names).toContain(name)
+})
+
+it('docs/api lacks the members of Observable and Error', () => {
+  expect(names.filter((name) => /\.(?:pipe|lift|toPromise|stack|captureStackTrace)$/.test(name))).toEqual([])
+})
+
+it('a default is read from its sentence', () => {
+  expect(statedDefaultsOf('RaftOptions')).toMatchObject({ heartbeatMs: 100, group: 0 })
+})

@@ -1,0 +1,53 @@
+/** Reads doc comments, and writes them as Markdown. */
+import ts from 'typescript'
+import { replaceInProse } from '../site/pages.js'
+
+const textOf = (comment) =>
+  comment
+    .replace(/^\/\*\*\s*|\s*\*\/$/g, '')
+    .replace(/^[ \t]*\* ?/gm, '')
+    .trim()
+
+const lastCommentAt = (node, position) => {
+  const { text } = node.getSourceFile()
+  const ranges = [...(ts.getTrailingCommentRanges(text, position) ?? []), ...(ts.getLeadingCommentRanges(text, position) ?? [])]
+  const comments = ranges.map(({ pos, end }) => text.slice(pos, end)).filter((comment) => comment.startsWith('/**'))
+  return textOf(comments.at(-1) ?? '')
+}
+
+/** The doc comment of a declaration, or ''. In a union, it stands before the `|` of its member. */
+export const commentOf = (node) => {
+  const { parent } = node
+  if (ts.isVariableDeclaration(node)) return commentOf(parent.parent)
+  if (!ts.isTypeNode(node)) return lastCommentAt(node, node.pos)
+  if (ts.isUnionTypeNode(parent)) return lastCommentAt(node, parent.types[parent.types.indexOf(node) - 1]?.end ?? parent.pos)
+  return ts.isTypeAliasDeclaration(parent) || ts.isTypeNode(parent) ? commentOf(parent) : ''
+}
+
+/** A comment without its tags, such as `@example`. */
+export const descriptionIn = (comment) => comment.split(/^@/m)[0].trim()
+
+export const statesDefault = (comment) => /(?:^|[.!?]\)?\s+|\n\n)Default\b/.test(descriptionIn(comment))
+
+/** The package lacks docs/inside, so those paths stay text. */
+const withLinks = (text) =>
+  replaceInProse(text, /\bdocs\/(?!inside\/)[\w/-]+\.md(?:#[\w-]+)?/, (path) => `[${path}](../${path.slice('docs/'.length)})`)
+
+export const codeBlock = (code) => `\`\`\`ts\n${code}\n\`\`\``
+
+const tagAsMarkdown = (part) => {
+  const [, tag, text] = /^(\w+)\s*([^]*)/.exec(part.trim())
+  if (tag === 'module') return ''
+  if (tag === 'example') return text.includes('```') ? text : codeBlock(text)
+  if (tag === 'param') return withLinks(text.replace(/^(\S+)\s+(?:- )?/, '`$1`: '))
+  return withLinks(`${tag[0].toUpperCase()}${tag.slice(1)}: ${text}`)
+}
+
+/** The paragraphs of a comment. */
+export const markdownOf = (comment) => [
+  withLinks(descriptionIn(comment)),
+  ...comment
+    .split(/^@(?=example|param|returns|throws|module|deprecated|see)/m)
+    .slice(1)
+    .map(tagAsMarkdown),
+]
