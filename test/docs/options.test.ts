@@ -11,6 +11,8 @@ import { defaultStateLimit } from '../../streams/products/store/log/warnings.js'
 import { apiEntries, statedDefaultsOf } from './api.js'
 import { numbersIn } from './defaults.js'
 
+const descriptionOf = (option: string) => apiEntries().find(({ name }) => name === option)?.description
+
 describe('the doc comments state the defaults that the code has', () => {
   it('for a server', () => {
     const plain = Object.entries(defaultTuning).filter(([, value]) => ['number', 'boolean'].includes(typeof value))
@@ -18,10 +20,9 @@ describe('the doc comments state the defaults that the code has', () => {
   })
 
   it('for the options of a server that are neither a number nor true or false', () => {
-    const descriptionOf = (option: string) => apiEntries().find(({ name }) => name === `RaftOptions.${option}`)?.description
     const { min, max } = defaultTuning.electionTimeoutMs
-    expect(descriptionOf('electionTimeoutMs')).toContain(`Default ${min} to ${max}`)
-    expect(descriptionOf('leases')).toMatch(/Default:? `?null/)
+    expect(descriptionOf('RaftOptions.electionTimeoutMs')).toContain(`Default ${min} to ${max}`)
+    expect(descriptionOf('RaftOptions.leases')).toMatch(/Default:? `?null/)
   })
 
   it('for snapshots', () => {
@@ -33,8 +34,8 @@ describe('the doc comments state the defaults that the code has', () => {
     const store = resolvedStore({ slices: {} } as never)
     const { sessionTtlMs, hashCheckMs, drainMs } = store
     const limits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => name.startsWith('max')))
-    const maxStateBytes = defaultStateLimit(undefined)
-    expect(statedDefaultsOf('StoreOptions')).toMatchObject({ ...limits, maxStateBytes, sessionTtlMs, hashCheckMs, drainMs })
+    expect(descriptionOf('StoreOptions.maxStateBytes')).toMatch(new RegExp(`Default.* ${defaultStateLimit(undefined) / 2 ** 20} MiB`))
+    expect(statedDefaultsOf('StoreOptions')).toMatchObject({ ...limits, sessionTtlMs, hashCheckMs, drainMs })
   })
 
   it('for serveStore', () => {

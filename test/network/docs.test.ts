@@ -13,7 +13,7 @@ it('the doc comments state every bound of the TCP network with its default', () 
 })
 
 it('the doc comments state every bound of the network over ports with its default', () => {
-  expect(statedDefaultsOf('PortNetworkOptions')).toMatchObject(numbersIn(portSettings({ id: 'n1', peers: {} })))
+  expect(statedDefaultsOf('MessagePortNetworkOptions')).toMatchObject(numbersIn(portSettings({ id: 'n1', peers: {} })))
 })
 
 it('the doc comments state every bound of the network over WebSockets with its default', () => {
