@@ -12,7 +12,12 @@ import type { Raft } from '../server/contract/raftServer.js'
 export interface ReplicaHealth {
   /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
   readonly isLive: boolean
-  /** True while the replica serves linearizable reads promptly, and is not waiting to become a voter. */
+  /**
+   * True while the replica serves linearizable reads promptly, and is not waiting to become a voter. It tries a read
+   * twice a second. It becomes unready when a read has waited for two seconds, and ready when one takes at most a
+   * second. In a busy application both times are longer. While a majority serves, a member that is down never makes a
+   * voter unready, but it can delay the readiness of a learner by up to 30 seconds.
+   */
   readonly isReady: boolean
   /** Why it is not ready; null if it is. */
   readonly reason: string | null
@@ -21,9 +26,13 @@ export interface ReplicaHealth {
    * with a condition may still be ready. Later releases may add tags.
    */
   readonly conditions: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
+  /** Its role in Raft, such as `Leader` or `Follower`. Null once it has stopped. */
   readonly role: Role['_tag'] | null
+  /** The leader that this replica knows, or null if it knows none. */
   readonly leader: NodeId | null
+  /** The members that vote, according to this replica's log. */
   readonly voters: ReadonlyArray<NodeId>
+  /** The members that receive the log and do not vote. */
   readonly learners: ReadonlyArray<NodeId>
   /** The number of voters that may still fail. At a follower it is up to two seconds old. */
   readonly failureTolerance: number

@@ -25,41 +25,59 @@ export interface ReplicaOptions extends WaitOptions {
   /** The name of this replica: `[a-z0-9][a-z0-9._-]{0,63}`. */
   readonly id: string | undefined
   /**
-   * The replicas that bootstrap the cluster, usually three, as in `n1=10.0.0.1:7501,n2=…`. Replicas that join later
-   * need no entry. An entry without a name takes the first label of its host, and the default port is 7501. `'local'`
-   * runs a single replica for development. With `network`, it has only names: `n1,n2,n3`.
+   * The replicas that bootstrap the cluster, as in `n1=10.0.0.1:7501,n2=…`, or as an array or a record by name. Name
+   * usually three, never two, and at most seven. Replicas that join later need no entry. `app-0.app` is short for
+   * `app-0=app-0.app:7501`. A host name is looked up for each connection, so a peer may change its IP address.
+   * `'local'` runs a single replica for development, with a port only for the command line. With `network`, give only
+   * names: `n1,n2,n3`.
    */
   readonly peers: Peers | undefined
-  /** The data directory of this replica. It is made if it is missing. Only `openRaft` with `storage` needs none. */
+  /**
+   * The data directory of this replica. It is made if it is missing. Default: none, which only `openRaft` with
+   * `storage` allows.
+   */
   readonly data?: string | undefined
-  /** In place of TCP: your own network, from `networkOver` (docs/writing-a-sink.md). */
+  /**
+   * Your own network, from `networkOver` (docs/writing-a-sink.md). `listen`, `secret` and `tls` then concern only the
+   * command line, and `address` is refused. Default: TCP.
+   */
   readonly network?: ByteNetwork | undefined
-  /** In place of the log in `data`: your own storage, from `storageOver` (docs/writing-a-sink.md). */
+  /** Your own storage, from `storageOver` (docs/writing-a-sink.md). Default: the log is in `data`. */
   readonly storage?: MapStorage | undefined
   /**
    * A random string of at least 32 characters, which all replicas share. Anyone who has it can join and read all data.
    * To rotate it, pass an array or several lines: the replica offers the secrets in turn, and accepts all. Without
-   * `secret` or `tls`, all addresses must be on this machine. With `network`, it protects only the port for the command
-   * line, and its default is the secret of that network.
+   * `secret` or `tls`, all addresses must be loopback. With `network`, it protects only the port for the command line.
+   * Default: none, or the secret of `network`.
    */
   readonly secret?: Secret | undefined
-  /** In place of `secret`: a certificate that names this replica, as for `tcpNetwork`. */
+  /**
+   * A certificate that names this replica: `{ ca, cert, key }` as PEM texts, or `credentialFiles(paths)`, which reloads
+   * renewed files. It cannot be combined with `secret`. Default: no certificate.
+   */
   readonly tls?: Renewable<Credentials> | undefined
-  /** The name of the cluster. Replicas with another one are refused. Default `rxraft`. */
+  /**
+   * The name of the cluster. Replicas with another name are refused. A restored copy keeps the name, so only another
+   * `secret` keeps staging and production apart. To keep directories that `bootstrap` has made for `createStore`, pass
+   * their `clusterId` here, and the old `id`. Default `rxraft`.
+   */
   readonly cluster?: string | undefined
   /**
-   * The address at which the others reach this replica. Default: its entry in `peers`. A replica outside `peers` uses
-   * the IP address from which it reaches the founders, and their port.
+   * The address at which the others reach this replica. `0.0.0.0` and `::` cannot be called, so they belong in
+   * `listen`. Default: its entry in `peers`. A replica outside `peers` uses the IP address from which it reaches the
+   * founders, and their port.
    */
   readonly address?: string | Address | undefined
   /**
-   * Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. With
-   * `network`, only the command line and the dashboard call there, and it has no default.
+   * The address at which this replica listens. Default: the port of `address` on all interfaces, unless all addresses
+   * are loopback. That includes IPv6, unless all addresses are IPv4. With `network`, only the command line and the
+   * dashboard call there, and the replica has no port unless you set one.
    */
   readonly listen?: string | Address | undefined
   /**
-   * True: empty founders bootstrap a new cluster by themselves, and so again after they have all lost their disks.
-   * False: they wait for `rxraft found`, or for a restore. Default: true only if all of `peers` are on loopback.
+   * If true, empty founders bootstrap a new cluster by themselves. They do so again after they have all lost their
+   * disks, so choose true only for data that you can throw away. If false, they wait for `rxraft found`, or for a
+   * restore. Default: true only if all of `peers` are on loopback.
    */
   readonly mayFound?: boolean | undefined
   /**
@@ -74,8 +92,12 @@ export interface ReplicaOptions extends WaitOptions {
   readonly heal?: boolean | Partial<Healing> | undefined
   /** Gets each value of `event$`. Null: nothing is logged. Default: a line on the console's standard error. */
   readonly log?: ((event: ReplicaEvent) => void) | null | undefined
-  /** The disk space for the last steps, which `rxraft incident` reads. 0: none are recorded. Default 64 MiB. */
+  /**
+   * The disk space for the last steps, which `rxraft incident` reads. Give at least 1 MiB, or 0 to record nothing.
+   * Default 64 MiB.
+   */
   readonly recorderBytes?: number | undefined
+  /** The clock for the replica's timers, which a test may replace. Default: the real clock. */
   readonly scheduler?: SchedulerLike
 }
 

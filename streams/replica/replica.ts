@@ -50,7 +50,8 @@ export interface Replica extends Probes {
   health(): ReplicaHealth
   /**
    * Streams a backup for `restoreReplica`. The backup includes every write that was acknowledged before it began. It
-   * waits for a leader, and the cluster serves meanwhile. If the stream fails, discard its bytes.
+   * waits for a leader, and the cluster serves meanwhile. It passes through the replica's memory, and ends with a
+   * checksum, so a restore notices a truncated file. If the stream fails, discard its bytes.
    */
   backup(options?: WaitOptions): Readable
 }

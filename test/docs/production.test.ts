@@ -19,7 +19,7 @@ import { valueOf } from './defaults.js'
 const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8')
 
 it('the fixed limits in the table agree with the code', () => {
-  const rows = [...page.matchAll(/^\| – \| ([^|]+) \| ([^|,]+?)(?:,| \|)/gm)]
+  const rows = [...page.matchAll(/^\| (\d[^|]*) \| ([^|,]+?)(?:,| \|)/gm)]
   expect(Object.fromEntries(rows.map(([, value, what]) => [what, valueOf(value!)]))).toEqual({
     'the changes of a batch': minChangesLimit,
     'pending commands': minPendingLimit,
@@ -27,7 +27,7 @@ it('the fixed limits in the table agree with the code', () => {
     'characters of an answer': maxReplyLength,
     'rows of a table that a command drafts or writes': maxRowsPerCommand,
     'entries of a row in an index': maxEntries,
-    'the size of these entries': maxFactor,
+    'times the size of a row': maxFactor,
     "characters of a user's id": maxUserLength,
     "characters of a job's name": maxNameLength,
     schedules: maxSchedules,

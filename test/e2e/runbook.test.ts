@@ -13,7 +13,7 @@ import { createSite } from './runbook/site.js'
 
 jest.setTimeout(120_000)
 
-const { block, unusedBlocks } = runbookOf('kv/service', 'troubleshooting#Timeouts', 'membership', 'lost-data')
+const { block, unusedBlocks } = runbookOf('kv/service', 'troubleshooting#Timeouts', 'kv/membership', 'repairs')
 const site = await createSite()
 const machine = (id: string): Machine => new Machine(site, id, 'rxraft')
 const [desk, n1, n2, n3, n4] = [machine('desk'), machine('n1'), machine('n2'), machine('n3'), machine('n4')]
@@ -75,7 +75,7 @@ it('adds a server, and removes it', async () => {
   await addServer(n4)
   await n1.run(block('Remove a server'))
   await n4.run('systemctl stop rxraft')
-  expect(await n1.run(block('Membership'))).not.toContain('n4')
+  expect(await n1.run(block('Change the members'))).not.toContain('n4')
 })
 
 it('replaces a lost disk, whose server can then lead', async () => {

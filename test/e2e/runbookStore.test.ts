@@ -12,20 +12,20 @@ import { bundled, compilerOutput } from './runbook/service.js'
 import { createSite } from './runbook/site.js'
 
 /*
- * The life of one store, by the blocks of docs/production.md and docs/archive.md. Each of its replicas runs another
- * HTTP framework. Each test continues the one before, so read the first failure.
+ * The life of one store, by the blocks of docs/production.md and docs/backups.md. Each test continues the one before,
+ * so read the first failure.
  */
 
 jest.setTimeout(120_000)
 
-const { block, unusedBlocks } = runbookOf('production', 'archive')
+const ofArchive = ['Find the command', 'Bring the rows back', 'Go back to the moment before', 'Read it from code']
+const { block, unusedBlocks } = runbookOf('production', ...ofArchive.map((heading) => `backups#${heading}`))
 const site = await createSite()
 const bucket = await serveBucket(site.prefix)
 const machine = (id: string): Machine => new Machine(site, id, 'app')
 const [desk, n1, n2, n3] = [machine('desk'), machine('n1'), machine('n2'), machine('n3')]
 const replicas = [n1, n2, n3]
-const frameworks = ['Express', 'Fastify', 'Hono']
-const onEach = <A>(work: (one: Machine, i: number) => Promise<A>): Promise<ReadonlyArray<A>> => Promise.all(replicas.map(work))
+const onEach = <A>(work: (one: Machine) => Promise<A>): Promise<ReadonlyArray<A>> => Promise.all(replicas.map(work))
 
 afterAll(async () => {
   await Promise.all([desk, ...replicas].map((one) => one.crash()))
@@ -58,7 +58,7 @@ const deposit = async (one: Machine, key: string, cents: number | string): Promi
 }
 const untilReady = (one: Machine): Promise<string> =>
   one.run(
-    setUp(6)
+    block('Bootstrap', 2)
       .split('\n')[0]!
       .replace('10.0.0.1', `10.0.0.${one.id.slice(1)}`),
   )
@@ -74,14 +74,15 @@ it('compiles the programs', async () => {
     await compilerOutput({
       ...store,
       'reader.ts': block('Read it from code'),
-      ...Object.fromEntries(frameworks.map((name) => [`${name}.ts`, block(name)])),
+      'scan.ts': block('Start a replica'),
+      'server.ts': block('Express'),
     }),
   ).toBe('')
 })
 
 it('sets up three replicas', async () => {
-  await onEach(async (one, i) => {
-    const server = block(frameworks[i]!).replace('3000', String(one.appPort))
+  await onEach(async (one) => {
+    const server = block('Express').replace('3000', String(one.appPort))
     one.write(
       '/srv/app/server.js',
       await bundled({ ...store, 'store.ts': store['store.ts'].replace('9464', String(one.metricsPort)), 'server.ts': server }),
@@ -92,8 +93,8 @@ it('sets up three replicas', async () => {
     one.write('/etc/systemd/system/app.service', one.local(setUp(3)))
     return one.run(setUp(4))
   })
-  expect(await n1.run(setUp(5))).toMatch(/is founded|exists already/) // Here the machines are on loopback.
-  for (const answer of await onEach((one) => one.run(setUp(6)))) expect(answer).toContain('{"balance":500}')
+  expect(await n1.run(block('Bootstrap'))).toMatch(/is founded|exists already/) // Here the machines are on loopback.
+  for (const answer of await onEach((one) => one.run(block('Bootstrap', 2)))) expect(answer).toContain('{"balance":500}')
   await onEach(untilReady)
 })
 
@@ -128,6 +129,11 @@ it('takes a backup with the command of the CronJob, and counts only those that a
   await expect(desk.run(`${settings} rxraft backup /dev/full`)).rejects.toThrow('ENOSPC')
   expect(await backups()).toBe(1)
   expect(await desk.run('rxraft state bank balance --backup /backups/day-*')).toBe('520\n')
+})
+
+it('takes a backup by hand', async () => {
+  await n1.run(block('Back up'))
+  expect(await n1.run('rxraft state bank balance --backup monday.backup')).toBe('520\n')
 })
 
 let position: string | undefined

@@ -49,17 +49,18 @@ export const inOrder = (state: AutopilotState, ...rules: ReadonlyArray<Rule>): D
     [state, []],
   )
 
-/**
- * A thing that a replica did or noticed by itself. `message` says what and why, for people.
- *
- *  - `Founding`, `Joining`: its empty data directory takes part in a new cluster, or in one that has data;
- *  - `Readmitted`, `Added`, `Promoted`, `Demoted`, `Removed`, `Moved`: as the leader, it has changed the members;
- *  - `Waiting`: something is missing, and the message names it;
- *  - `Leader`: it knows another leader;
- *  - `Rejected`, `Notice`: it refused another process, or its disk or a removal needs attention;
- *  - `Stopped`: it has stopped, and nothing was asked for.
- */
+/** A thing that a replica did or noticed by itself. `message` says what and why, for people. */
 export interface ReplicaEvent {
+  /**
+   * The kind of the event:
+   *
+   *  - `Founding`, `Joining`: its empty data directory takes part in a new cluster, or in one that has data.
+   *  - `Readmitted`, `Added`, `Promoted`, `Demoted`, `Removed`, `Moved`: as the leader, it has changed the members.
+   *  - `Waiting`: something is missing, and the message names it.
+   *  - `Leader`: it knows another leader.
+   *  - `Rejected`, `Notice`: it has refused another process, or its disk or a removal needs attention.
+   *  - `Stopped`: it has stopped by itself.
+   */
   readonly _tag: 'Founding' | 'Joining' | Remedy['_tag'] | 'Leader' | 'Rejected' | 'Notice' | 'Stopped'
   readonly level: 'info' | 'warn' | 'error'
   readonly message: string

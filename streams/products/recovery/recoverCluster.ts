@@ -56,7 +56,7 @@ export interface Recovery {
    * users and without keys. Default false: such a machine is refused.
    */
   readonly withoutRoot?: boolean
-  /** 32 hexadecimal digits, drawn at random by default. */
+  /** The identity of the new directory, as 32 hexadecimal digits. Default: it is drawn at random. */
   readonly incarnation?: string
 }
 

@@ -17,7 +17,7 @@ import type { Answering } from './asks.js'
 import type { Storage } from '../../storage/storage.js'
 
 /**
- * The bounds and intervals of a server, with their defaults. docs/options.md says what happens at each bound.
+ * The limits and intervals of a server. A call that fails as `Overloaded` has appended nothing, so you may repeat it.
  *
  * @example
  * createRaft({
@@ -30,32 +30,39 @@ import type { Storage } from '../../storage/storage.js'
 export interface Tuning extends Omit<Settings, 'holdsVersion' | 'standsAtOnce' | 'drawsTerms'> {
   /**
    * The longest time between two messages from a leader to a follower. If it has nothing else to send, it sends a
-   * heartbeat (§5.2). Default 100.
+   * heartbeat (§5.2). It must be below `electionTimeoutMs.min`. Default 100.
    */
   readonly heartbeatMs: number
   /**
-   * From 0 to 100; default 100. Each election timeout grows by `100 - electionPriority` percent of
-   * `electionTimeoutMs.max`, so that other servers stand first. A server of any priority votes, and can be elected.
+   * From 0 to 100. Each election timeout grows by `100 - electionPriority` percent of `electionTimeoutMs.max`, so that
+   * other servers stand first. A server of any priority votes, and can be elected. Default 100.
    */
   readonly electionPriority: number
   /**
    * The most proposals that have not ended. The next one is `Overloaded`, and so is one while they take 512 MiB, or
-   * with `openRaft` a quarter of the heap.
+   * with `openRaft` a quarter of the heap. Each counts as its command and 1,280 bytes, and as more with a pipe, a
+   * signal or an idempotency key. Default 250,000, but 65,536 at a key/value server.
    */
   readonly maxProposals: number
-  /** The most reads that have not ended; the next one is `Overloaded`. */
+  /** The most reads that have not ended. The next one is `Overloaded`. Default 65,536. */
   readonly maxReads: number
-  /** The longest command; a longer one is `Overloaded`. */
+  /**
+   * A longer command is `Overloaded`. The limit must fit into the network's longest message, which has 16 MiB on TCP.
+   * In a store it also limits `initial`: with a larger one, the store waits and warns. Default 4 MiB.
+   */
   readonly maxCommandBytes: number
-  /** The most messages that wait for the disk. Beyond that, the oldest is lost. */
+  /** The most messages that wait for the disk. Beyond that, the oldest is lost, as on a network. Default 4,096. */
   readonly maxWaitingSends: number
-  /** The most effects that are performed before other work gets a turn. */
+  /** The most effects in one turn of the event loop. The rest waits, so that heartbeats pass. Default 1,024. */
   readonly maxEffectsPerTurn: number
-  /** The most commands that the state machine gets before other work gets a turn. */
+  /** The most commands that the state machine gets in one turn of the event loop. Default 4,096. */
   readonly maxAppliesPerTurn: number
-  /** If a new server receives nothing for this long, `changeMembership` gives up, and the server stays a learner. */
+  /**
+   * If a new server receives nothing for this long, `changeMembership` fails as `NotCaughtUp`, and the server stays a
+   * learner. Default 60,000.
+   */
   readonly catchUpTimeoutMs: number
-  /** The time between two values of `metrics$`. */
+  /** The time between two values of `metrics$`. Default 1,000. */
   readonly metricsMs: number
 }
 
@@ -83,6 +90,9 @@ export const defaultTuning: Tuning = {
  * The options of `createRaft`. `C` is the type of commands, `R` the type of the state machine's answers.
  * `Input` is the type that `propose` takes, if a schema makes commands of it.
  *
+ * `undefined` means the default. An invalid or unknown option throws `InvalidOption`, here and at every other function
+ * of rxraft, so that a misspelled guard does not go unnoticed. So do not spread your whole configuration into options.
+ *
  * @example
  * // C is string, R is number.
  * const stateMachine: StateMachine<string, number> = (apply$) =>
@@ -93,7 +103,9 @@ export const defaultTuning: Tuning = {
 export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Partial<Tuning> {
   /** This server: `[a-z0-9][a-z0-9._-]{0,63}`, a voter of the cluster that `storage` was made for. */
   readonly id: string
+  /** Carries the messages between the servers: `tcpNetwork`, `networkOver`, or in a test `memoryNetwork().join(id)`. */
   readonly network: Network
+  /** Keeps this server's log, vote and snapshot: `diskStorage`, `storageOver`, or in a test `memoryStorage`. */
   readonly storage: Storage
   /**
    * The number of its group, as `host.group(n)` gives it. It is a label of the metrics. With it, the leaders on a
@@ -108,8 +120,8 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
    */
   readonly stateMachine?: StateMachine<C, R> | DurableStateMachine<C, R>
   /**
-   * When the log is compacted, and with which snapshot (§7). Default: never by itself; the log grows up to
-   * `maxLogBytes`.
+   * When a snapshot replaces the log, and how it is made (§7). Default: a `scanMachine` takes its own snapshots. Any
+   * other server takes none, so its log grows up to `maxLogBytes`.
    */
   readonly snapshots?: SnapshotOptions
   /**
@@ -121,8 +133,8 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
    */
   readonly lost?: ReadonlyArray<string>
   /**
-   * Turns commands into bytes and back, such as `json()`. By default commands must be `Uint8Array`s, or JSON with a
-   * `scanMachine`.
+   * Turns commands into bytes and back, such as `json()`. Default: `json()` with a `scanMachine`. Otherwise each
+   * command must be a `Uint8Array`.
    */
   readonly codec?: Codec<C, Input>
   /**
@@ -135,9 +147,11 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
    */
   readonly random?: () => number
   /**
-   * How an event reduces the state. Default: `immerStep` while `state$` or `inspect$` has a subscriber, and otherwise
-   * `checkedStep`. That has the same rules and invariants, and freezes nothing. A test may pass a wrong `step`, to see
-   * that the mistake is found.
+   * How an event reduces the state of Raft. `immerStep` freezes each state, so that no subscriber can change it.
+   * `checkedStep` has the same rules and checks, freezes nothing, and is several times as fast. Set `checkedStep` if
+   * you subscribe to `state$` or `inspect$` at more than a few thousand commands a second. A test may pass a wrong
+   * step, to see that the mistake is found. Default: `immerStep` while one of those streams has a subscriber, and
+   * otherwise `checkedStep`. Stores and the key/value service use `checkedStep`.
    *
    * @example
    * import { checkedStep } from 'rxraft/core'

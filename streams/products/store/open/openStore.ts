@@ -36,6 +36,11 @@ export type OpenStoreOptions = ReplicaOptions & {
  * resolves once it has applied what it knew to be committed. That needs no leader, but commands and reads wait for one.
  * Rejects with `InvalidOption` or `OpenError`.
  *
+ * The replica saves its state in the file `restart.snapshot`, at `close()` and under load, so that its next start
+ * replays little of the log. You may delete that file at any time. `close()` abandons the file after `drainMs`. Setting
+ * `snapshots.everyEntries` or `snapshots.everyBytes` turns it off. A reader of `changes()` still replays from the
+ * ordinary snapshot, so its first change may come seconds after the replica is ready.
+ *
  * @example
  * const { HOSTNAME, PEERS, SECRET } = process.env
  * const store = await openStore({ id: HOSTNAME, peers: PEERS, secret: SECRET, data: '/data', slices: { counter } })
