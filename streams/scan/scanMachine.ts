@@ -26,6 +26,10 @@ import { storingOf } from './storing.js'
  * another reducer, or a seed with a new field. If the reducer throws, the command changes nothing, and ends as `Threw`.
  * It may also return `answer(value)` or `decline(reason)`. Throws `InvalidOption`.
  *
+ * Unlike `scan`, it needs a seed, and gives the reducer no index. A state, an answer and a reason have at most 256
+ * levels. The reducer must not freeze its draft. If it returns a value that looks like a mistake, such as `null` or one
+ * row, the command fails. Return `answer(undefined, nextState)` if that value is your next state.
+ *
  * @example
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
@@ -103,11 +107,31 @@ export function scanMachine<S, C>(
 /** The options of `scanMachine`. */
 type ScanOptions<C, S, R> = {
   /**
-   * Turns the state into a snapshot and back: a `Codec`, or a codec of io-ts. It checks the state after each
-   * command. Arrays and records of io-ts or zod are checked only in their changed rows. Default: JSON.
+   * Turns the state into bytes and back: `json(schema)`, a codec of io-ts, or your own `Codec`. Default: JSON, which
+   * leaves out fields that are `undefined`.
+   *
+   * The codec must give each new state back unchanged, or the command fails. So the seed and each new row must already
+   * have the defaults of the schema. Put a conversion into `decode` or into a command, and not into a transform or a
+   * `.catch` of zod. A deep comparison in the reducer also sees the stored fields that the codec does not know.
+   *
+   * The codec sees only the changed rows of these collections, and every other part whole:
+   *
+   * - io-ts: `array`, `readonlyArray`, and `record` with the key `t.string`. They may stand within `type`, `partial`,
+   *   `strict`, `exact`, `readonly`, and an intersection of objects with distinct fields. Install only one copy of
+   *   io-ts, in the version that rxraft has.
+   * - zod 4: `array`, and `record` with a string as its key. They may stand within `object`, `optional`, `nullable`,
+   *   `default` and `readonly`.
+   *
+   * A check on such a schema, such as `.min` or `.refine`, makes the codec see all its rows. So do bytes or instances
+   * of classes in the state, and a `Date` that the reducer changes in place. A value of `Temporal` has no such cost.
    */
   readonly codec?: Codec<S> | IoTsCodec<S>
-  /** Selects what the proposer of a command gets, unless the reducer answers. Default: the state after the command. */
+  /**
+   * Selects what the proposer of a command gets, unless the reducer answers. Default: the state after the command.
+   *
+   * Plain JSON of up to a kilobyte travels through the log. For any other value, a follower calls this function itself,
+   * so do not read the clock here. If that call throws, the proposal ends as `Indeterminate`, although it was applied.
+   */
   readonly result?: (state: S, command: C, previous: S) => R
 }
 

@@ -13,14 +13,18 @@ import type { Storage } from '../storage/storage.js'
 export interface HostOptions {
   /** This machine. Its servers have the same name in every group. */
   readonly id: string
+  /** The connections that all groups share: a `tcpNetwork`, or `host(id)` of a `memoryNetwork`. */
   readonly network: HostNetwork
+  /** The storage that holds the data of all groups, such as a `diskStorage` or a `memoryStorage`. */
   readonly storage: HostStorage
 }
 
 /** The options for the server of one group: `createRaft`, `createKvServer` and `createStore` take them. */
 export interface Group {
   readonly id: NodeId
+  /** Carries only the messages of this group, over the connections of the host. */
   readonly network: Network
+  /** The part of the host's storage that has the log, the vote and the snapshots of this group. */
   readonly storage: Storage
   /** Its number, a label of the metrics. */
   readonly group: number
@@ -33,13 +37,15 @@ export interface Host {
    * Returns the options for this machine's server of a group. Only one server can use them at a time. `founders` are
    * the first members of the group, and must be the same on each of them. Pass `[]` to join a running group. Only the
    * first start reads them, so you may always pass them. Without them, a new group fails with `NotBootstrapped`.
+   * Groups have the numbers 0 to 4,294,967,295.
    */
   group(group: number, founders?: Founders): Group
   /** Emits the numbers of the groups that are stored here, ascending. */
   groups(): Observable<ReadonlyArray<number>>
   /**
    * Deletes what a group has stored, after its server has stopped. Remove this machine from the members first. If the
-   * group comes back, it begins without members, and the others take it for a new server.
+   * group comes back, it begins without members, and the others take it for a new server. Group 0 is always there, so
+   * its removal leaves an empty one.
    */
   remove(group: number): Observable<never>
   /**

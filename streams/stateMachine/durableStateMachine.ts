@@ -5,7 +5,7 @@ import type { ApplyMsg } from './stateMachine.js'
 /**
  * A state machine that keeps its state on disk by itself, such as a database. A snapshot of it is a promise that the
  * state is on disk up to some command. Its bytes are made only for a follower that needs them. A restart goes on where
- * the state ends.
+ * the state ends. The log keeps the commands that the state has not synced, and `everyEntries` commands before them.
  *
  * `stateMachineConformance` proves an implementation, and `examples/sqlite` has one.
  *

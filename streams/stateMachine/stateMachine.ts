@@ -24,6 +24,9 @@ export interface Applied<R = unknown> {
  * (null: empty) and gets the commands after that. If the leader sends a snapshot, the stream ends and the function is
  * called again with that snapshot (Figure 13, 8).
  *
+ * If it gives no result for 30 seconds while a command waits, the server warns, and its proposals stay pending. A
+ * leader then hands over, but only to a voter that has applied that command.
+ *
  * @example
  * // The sum of all commands so far, with `codec: json`:
  * const sum: StateMachine<number, number> = (apply$) =>

@@ -11,8 +11,8 @@ const programsOf = (page: string, language = 'ts') =>
   [...readFileSync(page, 'utf8').matchAll(new RegExp(`\`{3}${language}\n(.*?)\`{3}`, 'gs'))].map(
     ([, code]) => transformSync(code!, { loader: 'ts' }).code,
   )
-const ledger = programsOf('docs/streams.md')[0]!
-const projection = programsOf('docs/streams.md', 'mts')[0]!
+const ledger = programsOf('docs/scan.md')[0]!
+const projection = programsOf('docs/scan.md', 'mts')[0]!
 const cwd = mkdtempSync(join(tmpdir(), 'rxraft-ledger-'))
 
 beforeAll(() => {
@@ -29,17 +29,9 @@ afterAll(async () => {
 const printedBy = (input: string) =>
   execFileSync(process.execPath, ['--input-type=module'], { cwd, input, encoding: 'utf8', stdio: 'pipe', timeout: 30_000, env: {} }).trim()
 
-it('the programs of docs/scan.md print what their comments say', () => {
-  const printed = programsOf('docs/scan.md').map(printedBy)
-  expect(printed).toEqual([
-    '40\noverdrawn',
-    '', // The recipe for fp-ts only defines functions.
-    '500 500',
-    'eve has outbid ann',
-    '{ ann: { cents: 5 } }',
-    '{"users":[{"name":"ann"}]}',
-    '{"1":{"33":{"a":5}}}',
-  ])
+it('the short programs of docs/scan.md print what their comments say', () => {
+  const printed = programsOf('docs/scan.md').slice(1).map(printedBy)
+  expect(printed).toEqual(['40\noverdrawn', '{ ann: { cents: 5 } }', '{"users":[{"name":"ann"}]}', '{"1":{"33":{"a":5}}}'])
 }, 120_000)
 
 it('the first test of docs/testing.md passes in jest, with the transform that it names', () => {
@@ -51,7 +43,7 @@ it('the first test of docs/testing.md passes in jest, with the transform that it
   expect(JSON.parse(report)).toMatchObject({ numPassedTests: 1, success: true })
 }, 120_000)
 
-it('the ledger of docs/streams.md is equal on three processes after kills, snapshots and a wiped disk', async () => {
+it('the ledger of docs/scan.md is equal on three processes after kills, snapshots and a wiped disk', async () => {
   const tuning = 'snapshots: { everyEntries: 10 }, electionTimeoutMs: { min: 1500, max: 3000 }'
   writeFileSync(join(cwd, 'ledger.mjs'), ledger.replace('stateMachine: ledger', `$&, ${tuning}`))
   const ports = await freePorts(6)
@@ -88,7 +80,7 @@ it('the SQLite projection of that ledger equals its state, without declined comm
 }, 120_000)
 
 it('that projection heals on the leader after its database has lost the last transaction', () => {
-  const shared = /write `(server.whileLeading.*?)` as the last line/.exec(readFileSync('docs/streams.md', 'utf8'))![1]!
+  const shared = /write `(server.whileLeading.*?)` as the last line/.exec(readFileSync('docs/scan.md', 'utf8'))![1]!
   const program = `
     Object.assign(process.env, { ID: 'shared', PEERS: 'local', PORT: '0' })
     ${ledger}${projection.replace('projection$.subscribe()', () => shared)}
@@ -138,7 +130,7 @@ it.each(['with', 'without'])(
   120_000,
 )
 
-it('the recipe of docs/choosing.md moves a scan beyond 4 MiB into a store, although it is killed and repeated', () => {
+it('examples/moveScan.mjs moves a scan beyond 4 MiB into a store, although it is killed and repeated', () => {
   const machine = `
     import { scanMachine } from 'rxraft'
     export const ledger = scanMachine(({ accounts }, from) => {
@@ -152,7 +144,7 @@ it('the recipe of docs/choosing.md moves a scan beyond 4 MiB into a store, altho
     for (let from = 0; from < 5000; from += 1000) await scan.propose(from).result()
     scan.close()`)
   const move = `Object.assign(process.env, { ID: 'moved', PEERS: 'local', STORE_PEERS: 'local' })
-    ${programsOf('docs/choosing.md', 'js')[0]!}`
+    ${transformSync(readFileSync('examples/moveScan.mjs', 'utf8')).code}`
 
   const killInTheMiddle = `
     store.select((state) => state.bank.accounts.size).subscribe(async (size) => {

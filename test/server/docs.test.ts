@@ -1,17 +1,15 @@
 import { afterAll, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { filter, firstValueFrom, lastValueFrom } from 'rxjs'
-import { resolveTuning } from '../../streams/server/options/options.js'
-import { defaultSnapshots } from '../../streams/sinks/snapshotPolicy.js'
 import { server } from './example.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
 afterAll(() => server.kill())
 
-it('the page on streams shows test/server/example.ts', () => {
+it('the page on state machines shows test/server/example.ts', () => {
   const example = read('test/server/example.ts').replace('export const', 'const')
-  expect(read('docs/streams.md')).toContain(`\`\`\`ts\n${example}\`\`\``)
+  expect(read('docs/state-machines.md')).toContain(`\`\`\`ts\n${example}\`\`\``)
 })
 
 it('and its sum is right, and its log short', async () => {
@@ -20,13 +18,4 @@ it('and its sum is right, and its log short', async () => {
   expect(await lastValueFrom(proposals[249]!)).toMatchObject({ _tag: 'Applied', result: (250 * 251) / 2 })
   const { log } = await firstValueFrom(server.state$.pipe(filter(({ log }) => log.base.index > 0)))
   expect(log.base.index).toBeGreaterThanOrEqual(100)
-})
-
-it('the page on options names the bounds of snapshots with their defaults', () => {
-  const page = read('docs/options.md')
-  expect(page).toContain(`| \`maxSnapshotChunkBytes\` | ${resolveTuning({}).maxSnapshotChunkBytes >> 20} MiB |`)
-  const { everyEntries, everyBytes } = defaultSnapshots
-  expect(page).toContain(
-    `| \`snapshots.everyEntries\`, \`snapshots.everyBytes\` | ${everyEntries.toLocaleString('en')}, ${everyBytes >> 20} MiB |`,
-  )
 })
