@@ -4,14 +4,19 @@ import type { LogIndex, NodeId } from './ids.js'
 /**
  * Why a proposal was not appended, or a read not confirmed. Nothing was done: the client may ask again, here or
  * elsewhere.
- *
- *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `Overloaded`: a bound is reached, and `limit` names it. Ask again when some of the work in progress is done,
- *    unless the command itself exceeds `maxCommandBytes`;
- *  - `Transferring`: this leader hands over to `to` (thesis §3.10). Ask again soon.
  */
 export type Refusal =
-  { readonly _tag: 'NotLeader'; readonly leader: NodeId | null } | { readonly _tag: 'Overloaded'; readonly limit: LimitName } | Transferring
+  /**
+   * This server does not lead, or no leader has confirmed a read. Ask `leader`, wait for one with `leaderAmong`, or set
+   * `forwardProposals`.
+   */
+  | { readonly _tag: 'NotLeader'; readonly leader: NodeId | null }
+  /**
+   * The bound that `limit` names is reached. Ask again when earlier calls have ended, unless the command itself exceeds
+   * `maxCommandBytes`.
+   */
+  | { readonly _tag: 'Overloaded'; readonly limit: LimitName }
+  | Transferring
 
 /**
  * Why a read was not confirmed. The reasons are those of proposals, except `Transferring`: a leader that hands over
@@ -25,20 +30,16 @@ export interface Transferring {
   readonly to: NodeId
 }
 
-/**
- * Why a transfer was refused. Nothing was done.
- *
- *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `Transferring`: another transfer is in progress;
- *  - `LeadsAlready`: the server that was named leads;
- *  - `NotVoter`: the server that was named is not a voter, so it cannot lead;
- *  - `NoAnswer`: the voter `to` does not answer the leader; null: no other voter does, or there is none.
- */
+/** Why a transfer was refused. Nothing was done. `Transferring` means that another transfer is in progress. */
 export type TransferRefusal =
+  /** This server does not lead. Ask `leader`, or wait for an election if that is null. */
   | { readonly _tag: 'NotLeader'; readonly leader: NodeId | null }
   | Transferring
+  /** The server that you have named is the leader. */
   | { readonly _tag: 'LeadsAlready' }
+  /** The server that you have named has no vote, so it cannot lead. Choose another one. */
   | { readonly _tag: 'NotVoter'; readonly to: NodeId }
+  /** The voter `to` does not answer the leader. If `to` is null, no other voter answers, or there is none. */
   | { readonly _tag: 'NoAnswer'; readonly to: NodeId | null }
 
 /**

@@ -2,30 +2,29 @@ import { noLeaderSentence, type LimitName, type Transferring } from './error.js'
 import type { LogIndex, NodeId } from './ids.js'
 import type { InvalidChange } from './state/membershipChange.js'
 
-/**
- * Why the members were not changed. Nothing was written, so you may ask for the change again.
- *
- *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `ChangeInFlight`: the configuration at `index` is not committed, or it is joint (§6). One change follows another;
- *  - `Transferring`: this leader hands over to `to` (thesis §3.10);
- *  - `TermNotCommitted`: this leader has committed no entry of its own term. A former leader may have appended a
- *    configuration that this log lacks, and two changes could then be decided by two majorities without a server in
- *    common (the correction of 2015 to thesis §4.1);
- *  - `NotCaughtUp`: the learner's log is too far behind to vote (thesis §4.2.1);
- *  - `UnknownIncarnation`: the data directory of the learner is not known, but a vote counts only with it;
- *  - `NoMajorityAnswers`: after the change the voters that answer would be no majority, and the cluster would stand
- *    still. `missing` names the others. With `force` the change is made all the same;
- *  - `Overloaded`: the log is full, and a configuration needs an entry;
- *  - `InvalidChange`: the change cannot be made, at any time.
- */
+/** Why the members were not changed. You may ask for the change again, except after `InvalidChange`. */
 export type MembershipRefusal =
+  /** This server does not lead. Ask `leader`, or wait for an election if that is null. */
   | { readonly _tag: 'NotLeader'; readonly leader: NodeId | null }
+  /** The change at `index` is not complete, and one change must follow another (§6). Try again. */
   | { readonly _tag: 'ChangeInFlight'; readonly index: LogIndex }
   | Transferring
+  /**
+   * The leader is new, and has committed no entry of its own term. Try again. A former leader may have appended a
+   * change that this log lacks, and two majorities without a common server could then decide two changes (the
+   * correction of 2015 to thesis §4.1).
+   */
   | { readonly _tag: 'TermNotCommitted' }
+  /** The learner's log is too far behind for a vote (thesis §4.2.1). Start it, check its address, and promote it. */
   | { readonly _tag: 'NotCaughtUp'; readonly id: NodeId; readonly matchIndex: LogIndex; readonly lastIndex: LogIndex }
+  /** The learner has never answered, so its data directory is unknown. Start it, check its address, and promote it. */
   | { readonly _tag: 'UnknownIncarnation'; readonly id: NodeId }
+  /**
+   * After the change, too few voters would answer, and the cluster would stand still. Start the servers in `missing`,
+   * or remove them first. With `force`, the change is made all the same.
+   */
   | { readonly _tag: 'NoMajorityAnswers'; readonly missing: ReadonlyArray<NodeId> }
+  /** The log is full, and the change needs an entry. */
   | { readonly _tag: 'Overloaded'; readonly limit: LimitName }
   | InvalidChange
 

@@ -7,6 +7,7 @@ import type { Listener } from './rx/watcher.js'
 
 /** An `AbortSignal`. It is declared by its structure, so that you need the types of neither Node nor the DOM. */
 export interface Signal {
+  /** True once the caller has given up. */
   readonly aborted: boolean
   readonly reason?: unknown
   /** Calls `listener` when the signal is aborted. */

@@ -37,7 +37,7 @@ export interface RunOptions {
    */
   readonly initial: Server | (() => Server)
   /**
-   * Called with each new state, before its step is emitted and before its effects are performed.
+   * Called with each new state, before its step is emitted and before its effects are performed. Default: none.
    *
    * @example
    * const watched = (initial: Server, moved: (server: Server) => void) =>
@@ -46,6 +46,7 @@ export interface RunOptions {
   readonly moved?: (server: Server) => void
   /** Performs one effect. */
   readonly perform: (effect: Effect) => void
+  /** The clock that gives the loop its turns. */
   readonly scheduler: SchedulerLike
   /** The most effects that are performed at a time. The others wait for the next turn of the scheduler. */
   readonly maxEffectsPerTurn: number

@@ -16,6 +16,7 @@ import type { Sink } from './sink.js'
 /* The incoming half of the loop. Each function connects sinks to their effects, and returns their events. */
 
 export interface NetworkSink {
+  /** Sends the messages of this server, and emits the messages that arrive. */
   readonly network: Network
   /** @internal The protocols that the library runs beside Raft. */
   readonly protocols?: ReadonlyArray<Protocol>

@@ -38,6 +38,7 @@ export interface AppliedOptions<C, R> {
   readonly stateMachine: StateMachine<C, R> | null
   /** Reads a command from its bytes. */
   readonly decode: (command: Uint8Array) => C
+  /** The clock that gives the sink its turns. */
   readonly scheduler: SchedulerLike
   /**
    * The most commands in one turn. The others wait for the next turn, so that applying never delays a heartbeat for
@@ -51,8 +52,8 @@ export interface AppliedOptions<C, R> {
   /** @internal Takes a command that `decode` refuses and that no state machine needs. Default: the server stops. */
   readonly onRefused?: (refused: RefusedCommand) => void
   /**
-   * Reads the first `size` bytes of a snapshot, as one value. You may leave it out if the server never has snapshots; a
-   * snapshot from a leader then stops the server.
+   * Reads the first `size` bytes of a snapshot, as one value. Default: none, so a snapshot from a leader stops the
+   * server.
    */
   readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
 }
@@ -72,11 +73,13 @@ export type Result<R> =
 
 /** The state machine as a sink, and its streams for users. All streams are hot. */
 export interface AppliedSink<C, R> {
+  /** Give this to `raft`, in `stateMachine`. */
   readonly sink: Sink
   /** Each command, just before the state machine gets it. It is a copy, so a subscriber may change it. */
   readonly apply$: Hot<ApplyMsg<C>>
   /** Each snapshot that the state machine begins with. */
   readonly restore$: Hot<Snapshot>
+  /** The end of each committed entry. Give it to `proposals`. */
   readonly result$: Hot<Result<R>>
   /** The last index that the state machine has received, as a command or in a snapshot. */
   readonly givenIndex: () => LogIndex

@@ -10,10 +10,11 @@ import { deadline } from './deadlineInternals.js'
 export interface ElectionTimerOptions {
   /** Both ends included. */
   readonly timeoutMs: { readonly min: number; readonly max: number }
-  /** From 0 to 100, the default. Each timeout is longer by `100 - priority` percent of `timeoutMs.max`. */
+  /** From 0 to 100. Each timeout is longer by `100 - priority` percent of `timeoutMs.max`. Default 100. */
   readonly priority?: number
   /** Uniform in [0, 1). */
   readonly random: () => number
+  /** The clock that measures the timeouts. */
   readonly scheduler: SchedulerLike
   /** @internal While it is true, a timeout is followed by the next one, and by no event. */
   readonly isPatient?: (() => boolean) | undefined

@@ -6,6 +6,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 
 /** The options of `flush`. */
 export interface FlushOptions {
+  /** The clock that says when a flush is due. */
   readonly scheduler: SchedulerLike
   /** How long a commit may wait for another message to carry it, in milliseconds. Default 0: it is sent at once. */
   readonly commitNoticeMs?: number

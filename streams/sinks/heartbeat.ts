@@ -7,9 +7,14 @@ import { deadline } from './deadlineInternals.js'
 
 /** The options of `heartbeat`. */
 export interface HeartbeatOptions {
+  /** The time between two heartbeats. Keep it below the shortest election timeout. */
   readonly heartbeatMs: number
+  /** The clock that measures this time. */
   readonly scheduler: SchedulerLike
-  /** True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. */
+  /**
+   * True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. Default
+   * false.
+   */
   readonly isTogether?: boolean
   /** @internal True while the followers wait longer. A heartbeat that is late then reports the pause. */
   readonly isPatient?: (() => boolean) | undefined

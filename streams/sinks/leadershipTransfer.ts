@@ -16,28 +16,32 @@ import { type Stopped, stoppedSentence } from './stopped.js'
  * server.transferLeadership('n2').pipe(filter(isLast)) // emits once, or fails with a TransferError
  */
 export type TransferEvent =
+  /** The leader has begun to hand over to `to`. */
   | { readonly _tag: 'Started'; readonly to: NodeId }
+  /** The chosen server leads, in this term. */
   | { readonly _tag: 'Transferred'; readonly leader: NodeId; readonly term: Term }
+  /**
+   * The server `to` did not take over in time, but it still may. The old leader takes proposals again. See who leads.
+   */
   | { readonly _tag: 'TimedOut'; readonly to: NodeId }
+  /** The old leader no longer leads, or has stopped, and has heard of no new leader in time. See who leads. */
   | { readonly _tag: 'Indeterminate' }
 
 /** The events of a transfer, with its refusals. */
 export type TransferProgress = TransferEvent | Exclude<TransferFailure, Aborted>
 
-/**
- * Why the chosen server does not lead:
- *
- *  - a refusal, `Stopped` or `Aborted`: nothing was done;
- *  - `TimedOut`: it did not take over in time. The old leader goes on, and accepts proposals again;
- *  - `OtherLeader`: another server was elected;
- *  - `Indeterminate`: the old leader no longer leads, or has stopped, and heard of no new leader in time.
- */
+/** Why the chosen server does not lead. After a refusal, `Stopped` or `Aborted`, nothing was done. */
 export type TransferFailure =
   | TransferRefusal
   | Stopped
   | Aborted
+  /**
+   * The server `to` did not take over in time, but it still may. The old leader takes proposals again. See who leads.
+   */
   | { readonly _tag: 'TimedOut'; readonly to: NodeId }
+  /** A third server was elected, so the lead has moved all the same. */
   | { readonly _tag: 'OtherLeader'; readonly leader: NodeId; readonly term: Term }
+  /** The old leader no longer leads, or has stopped, and has heard of no new leader in time. See who leads. */
   | { readonly _tag: 'Indeterminate' }
 
 /** The error of a transfer; `reason` says which ending it was. */

@@ -12,6 +12,7 @@ import { MembershipStory } from './membershipProgress.js'
 
 /** The options of `membership`. */
 export interface MembershipOptions {
+  /** The clock that measures `catchUpTimeoutMs`. */
   readonly scheduler: SchedulerLike
   /** The time limit for new voters that receive nothing. Then the change gives up, and they stay learners. */
   readonly catchUpTimeoutMs: number
@@ -21,6 +22,7 @@ export interface MembershipOptions {
 
 /** Changes of members, as a sink, and the way to ask for one. */
 export interface MembershipSink {
+  /** Give this to `raft`, in `sinks`. */
   readonly sink: Sink
   /** Asks for a change, at once and only once. */
   readonly changeMembership: (request: MembershipRequest) => MembershipStory

@@ -10,22 +10,17 @@ import { CallHandle, type CallKind } from '../base/calls/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
- * The progress of a change of members, in order:
- *
- *  - `Added`: the new servers are learners, and the entry with that configuration is committed;
- *  - `CatchingUp`: how much of the log a future voter has, and of a snapshot that takes longer than a second;
- *  - `CaughtUp`: all of them are ready to vote (thesis §4.2.1);
- *  - `Joint`: the configuration with old and new voters is committed; both decide together (§6);
- *  - `Committed`: the change is done.
- *
- * A change skips the stages that it does not need. It ends early with `Indeterminate` if it may still be committed.
+ * The progress of a change of members: added, catching up, caught up, joint, committed. A change skips the stages that
+ * it does not need. It ends early with `Indeterminate` if it may still be committed.
  *
  * @example
  * const isLast = ({ _tag }: MembershipStage) => !['Added', 'CatchingUp', 'CaughtUp', 'Joint'].includes(_tag)
  * server.changeMembership({ remove: ['n3'] }).pipe(filter(isLast)) // emits once, or fails with a MembershipError
  */
 export type MembershipStage =
+  /** The new servers are learners, and the entry with that configuration is committed. */
   | { readonly _tag: 'Added'; readonly ids: ReadonlyArray<NodeId>; readonly index: LogIndex }
+  /** How much of the log a future voter has, and how much of a snapshot that takes longer than a second. */
   | {
       readonly _tag: 'CatchingUp'
       readonly id: NodeId
@@ -33,22 +28,35 @@ export type MembershipStage =
       readonly lastIndex: LogIndex
       readonly snapshot?: { readonly sentBytes: number; readonly size: number }
     }
+  /** All new servers are ready to vote (thesis §4.2.1). */
   | { readonly _tag: 'CaughtUp'; readonly ids: ReadonlyArray<NodeId> }
+  /** The configuration with the old and the new voters is committed, and both decide together (§6). */
   | { readonly _tag: 'Joint'; readonly index: LogIndex; readonly configuration: Configuration }
+  /** The change is done. */
   | { readonly _tag: 'Committed'; readonly index: LogIndex; readonly configuration: Configuration }
+  /**
+   * The server has stopped, or stopped leading, before it knew the result. List the members before you repeat the
+   * change. `index` is the index of the change's entry, or null if there may be no entry.
+   */
   | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /** The stages of a change of members, with its refusals. */
 export type MembershipProgress = MembershipStage | Exclude<MembershipFailure, Aborted>
 
-/**
- * Why a change of members did not finish. It was refused, or the server has `Stopped` or the signal was `Aborted`
- * before. Or it is `Indeterminate`: the server stopped, or stopped leading, before it knew the result. `index` is then
- * the index of the entry; null if there may be none.
- */
-export type MembershipFailure = MembershipRefusal | Stopped | Aborted | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
+/** Why a change of members did not finish. The learners that it has added stay members. */
+export type MembershipFailure =
+  | MembershipRefusal
+  | Stopped
+  | Aborted
+  /**
+   * The server has stopped, or stopped leading, before it knew the result. List the members before you repeat the
+   * change. `index` is the index of the change's entry, or null if there may be no entry.
+   */
+  | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
-/** The error of a change of members. `reason` says how the change ended. */
+/**
+ * The error of a change of members. `reason` says how the change ended. The learners that it has added stay members.
+ */
 export class MembershipError extends BrandedError {
   /** @internal */
   static override readonly brand = 'rxraft.MembershipError'

@@ -19,9 +19,16 @@ import { apart } from '../base/asyncContext.js'
  * server.propose(1).pipe(filter(isLast)) // emits Applied or Indeterminate, or fails with a ProposalError
  */
 export type ProposalEvent<R = unknown> =
+  /** The command is in the leader's log. It can still be lost. */
   | { readonly _tag: 'Appended'; readonly index: LogIndex; readonly term: Term }
+  /** A majority has the command, so it can no longer be lost. */
   | { readonly _tag: 'Committed'; readonly index: LogIndex }
+  /** The state machine of this server has answered the command with `result`. */
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
+  /**
+   * The leader was lost, the server has stopped, or the signal has ended the wait. The command may have been applied,
+   * or may still be. Read the state, or repeat a scan's command with its idempotency key.
+   */
   | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /**

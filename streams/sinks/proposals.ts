@@ -25,6 +25,7 @@ import { stopped } from './stopped.js'
  *   proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards })
  */
 export interface ProposalsOptions<R = unknown> {
+  /** The clock that gathers proposals into batches, and measures their waits. */
   readonly scheduler: SchedulerLike
   /** The most proposals that have not ended; the next one is `Overloaded` at once. */
   readonly maxProposals: number
@@ -33,8 +34,8 @@ export interface ProposalsOptions<R = unknown> {
   /** The results of committed entries, from `applied`. */
   readonly result$: Observable<Result<R>>
   /**
-   * The bounds of a batch that a follower forwards to its leader. A longer command goes alone. Without them a follower
-   * refuses proposals.
+   * The bounds of a batch that a follower forwards to its leader. A longer command goes alone. Default: none, so a
+   * follower refuses proposals.
    */
   readonly forwards?: { readonly maxCommands: number; readonly maxBytes: number } | undefined
   /** The longest time that a proposal waits while no leader is known. Then it is `NotLeader`. Default 0. */
@@ -92,6 +93,7 @@ export interface ProposalCounts {
 
 /** Clients, as a sink, and the function with which they propose. */
 export interface ProposalsSink<R> {
+  /** Give this to `raft`, in `sinks`. */
   readonly sink: Sink
   /** Proposes a command, at once and only once. */
   readonly propose: (command: Uint8Array) => Proposal<R>

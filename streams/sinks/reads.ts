@@ -15,6 +15,7 @@ import { type Stopped, stopped } from './stopped.js'
 
 /** The bound on reads that have not ended. */
 export interface ReadsOptions {
+  /** The clock that gathers reads into rounds, and measures their waits. */
   readonly scheduler: SchedulerLike
   /** The most reads that have not ended; the next one is `Overloaded` at once. */
   readonly maxReads: number
@@ -65,6 +66,7 @@ export interface ReadCounts {
 
 /** Readers, as a sink, and the function with which they read. */
 export interface ReadsSink {
+  /** Give this to `raft`, in `sinks`. */
   readonly sink: Sink
   /** Calls `read` once, as soon as the state machine has everything that a reader must see now. */
   readonly read: <A>(read: (index: LogIndex) => A, options?: ReadOptions) => Reading<A>

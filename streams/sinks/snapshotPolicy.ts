@@ -35,22 +35,23 @@ export interface SnapshotOptions {
   /**
    * Makes a snapshot of the state machine: emits one `Snapshot`. It is called with the index of the last command that
    * was answered, and the snapshot is of that command or of a later one that the state machine has received. If `take`
-   * fails, or if the snapshot is of a command that was not received yet, the server stops. Without `take`, only
-   * `snapshot()` takes snapshots. Up to 16 MiB of `data` are copied; longer data must not be changed afterwards.
-   * The server warns of a `take` that has not emitted after a minute, and goes on waiting for it.
+   * fails, or if the snapshot is of a command that was not received yet, the server stops. Up to 16 MiB of `data` are
+   * copied; longer data must not be changed afterwards. The server warns of a `take` that has not emitted after a
+   * minute, and goes on waiting for it. Default: only `snapshot()` takes snapshots.
    */
   readonly take?: (lastApplied: LogIndex) => ObservableInput<Snapshot>
   /**
    * Checks a leader's snapshot before it replaces anything. Completes if the state machine can begin with it, and fails
-   * if not. A failed check drops the snapshot and reports it in `rejected$`. Without `check`, a snapshot that the state
-   * machine cannot read stops the server, again at every start.
+   * if not. A failed check drops the snapshot and reports it in `rejected$`. Default: no check, so a snapshot that the
+   * state machine cannot read stops the server, again at every start.
    */
   readonly check?: (snapshot: Snapshot) => ObservableInput<unknown>
   /**
    * Takes a snapshot after this many applied entries. Default 100,000. It replaces the log a minute later, or after as
-   * many entries again, so that a reader that pauses loses no command. If you set neither this nor `everyBytes`, the
-   * server also waits until the log is half as large as the last snapshot, so a large state does not raise the cost of
-   * a write. Some members then take their snapshots up to a third sooner than others.
+   * many entries again, so that a reader that pauses loses no command. So the log may reach twice this length. If you
+   * set neither this nor `everyBytes`, the server also waits until the log is half as large as the last snapshot, so a
+   * large state does not raise the cost of a write. Some members then take their snapshots up to a third sooner than
+   * others.
    */
   readonly everyEntries?: number
   /**
@@ -84,12 +85,13 @@ export type SnapshotAnswer =
 
 /** `SnapshotOptions`, and the options that `createRaft` adds. */
 export interface SnapshotPolicyOptions extends SnapshotOptions {
+  /** The clock that measures how long a snapshot waits. */
   readonly scheduler: SchedulerLike
   /** The bound on `everyBytes`. */
   readonly maxEveryBytes: number
   /**
    * True if snapshots need not be new: then as much of the log as these bounds say stays behind each one. So a follower
-   * that was away for seconds gets the commands that it missed.
+   * that was away for seconds gets the commands that it missed. Default false.
    */
   readonly isTrailing?: boolean
   /** @internal The longest time that a snapshot waits before it replaces the log. Default: it does not wait. */
@@ -107,6 +109,7 @@ export const hasBounds = ({ everyEntries, everyBytes }: Pick<SnapshotOptions, 'e
 
 /** The policy as a sink, and the way to offer a snapshot from outside. */
 export interface SnapshotPolicy {
+  /** Give this to `raft`, in `stateMachine`. */
   readonly sink: Sink
   /** Offers the state machine's state after `index`. See `SnapshotAnswer`. */
   readonly offer: (index: number, data: Uint8Array) => SnapshotAnswer

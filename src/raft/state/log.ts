@@ -33,7 +33,9 @@ export interface ReadLimit {
  *  5. entries that `compactTo` dropped can be collected as soon as no older value of the log is held.
  */
 export interface Log extends Iterable<Entry> {
+  /** The index, the term and the configuration just before the first entry. */
   readonly base: LogBase
+  /** The index of the last entry, or `base.index` if there is none. */
   readonly lastIndex: LogIndex
   /** The term of the last entry, `base.term` where there is none. */
   readonly lastTerm: Term

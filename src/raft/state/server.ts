@@ -152,7 +152,12 @@ export const restart = (
   id: NodeId,
   settings: Settings,
   { incarnation = null, currentTerm, votedFor, log, commitIndex, snapshot, lastRuns = [] }: Recovered,
-  options: { readonly firstMessage?: number; readonly lost?: ReadonlyArray<string> | undefined } = {},
+  options: {
+    /** The numbers of messages go on from here. Draw it for each run, so that no old answer fits. Default 0. */
+    readonly firstMessage?: number
+    /** The servers that were lost before the first election. Default: none. */
+    readonly lost?: ReadonlyArray<string> | undefined
+  } = {},
 ): Server => {
   checkNames(options, ['firstMessage', 'lost'])
   const { firstMessage = 0, lost = [] } = options

@@ -4,6 +4,10 @@ import type { WaitOptions } from '../abort.js'
 /**
  * A call that has begun. For RxJS it is a stream of its progress, which replays, and which fails if the call has surely
  * changed nothing. For `await` it is a promise of its result.
+ *
+ * Whatever resolves a promise with a call awaits that call too, as an async function that returns it does. To pass on
+ * the call itself, wrap it: `return { call }`. In a chain of `then`, return `call.result()`, because TypeScript cannot
+ * infer the result of a call there.
  */
 export interface Call<Event, Result> extends Observable<Event> {
   /** Resolves with the result. A signal ends only this wait, and the call goes on. */

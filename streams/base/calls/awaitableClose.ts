@@ -6,7 +6,8 @@ import { Awaitable, type Call } from './awaitable.js'
 
 /**
  * What `close()` returns. As an Observable it completes when all is closed. Awaited, it resolves then, with its last
- * value if it has one. In a test it also resolves if the virtual time stands still, so that the test does not hang.
+ * value if it has one. In a test it also resolves if the virtual time stands still, so that the test does not hang. It
+ * never rejects.
  */
 export type Close<Reason = never> = Call<Reason, CloseResult<Reason>>
 

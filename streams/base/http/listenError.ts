@@ -2,6 +2,7 @@ import type { Server } from 'node:net'
 
 /** Why the HTTP server cannot run, with a sentence that says what to do. The stream fails with it. */
 export interface KvHttpError {
+  /** `AddressInUse`: the port is taken. `ListenFailed`: the address or a credential cannot be used. */
   readonly _tag: 'AddressInUse' | 'ListenFailed'
   readonly message: string
 }

@@ -5,7 +5,8 @@ import { IsolatedSubscriber } from './isolated.js'
 
 /**
  * A `for await` loop has fallen too far behind its stream. The iteration ends, so that unread values cannot fill the
- * memory.
+ * memory. The limit is 65,536 values. On `patches$` and `history$` it is half of `maxStateBytes`, and at least 16 MiB.
+ * Read faster, or use `changes`.
  *
  * @example
  * try {
@@ -109,6 +110,10 @@ export const iterateWith = <T>(stream$: ObservableInput<T>, unread: Unread<T>): 
 
 /**
  * An Observable that also works with `for await`. A stream piped from it is a plain Observable.
+ *
+ * A loop that falls 65,536 values behind ends with an `IteratorOverrun`, but `changes` and `outcomes` pause for it. A
+ * loop over states, such as `value$` or `select`, skips to the newest state instead. It does so when its body has
+ * stalled for a second with 16 MiB of unread states, and in any case at 256 MiB.
  *
  * @example
  * for await (const role of server.role$) if (role === 'Leader') break

@@ -182,7 +182,9 @@ const maxShareMs = 250
 const maxTimeoutMs = 2 ** 31 - 1
 
 /**
- * Makes a clock for another host, such as an event loop that a test moves by hand. Throws `InvalidOption`.
+ * Makes a clock for another host, such as an event loop that a test moves by hand. Throws `InvalidOption`. Make a
+ * `scheduler` of your own with this function, because another one may run an action in the async context of an earlier
+ * caller.
  *
  * @example
  * const now = () => performance.now()

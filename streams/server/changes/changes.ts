@@ -14,7 +14,7 @@ import type { ReadPart } from '../options/stateLocation.js'
 /**
  * A value of `changes`: a committed command, or the whole state after `index`, which replaces all that came before.
  * `data` is a snapshot of the state machine, and `isGap` says that it stands for commands that the reader has not got.
- * Positions are texts that rise with each change.
+ * That state must fit into memory. Positions are strings, and a later one compares as greater.
  *
  * @example
  * server.changes().subscribe((change) => console.log(change.position, change._tag === 'Command' ? change.command : change.data))

@@ -22,7 +22,13 @@ export class ChangesError extends BrandedError {
   declare readonly index?: LogIndex
   constructor(
     /** Why the stream has failed. */
-    readonly reason: { readonly _tag: 'OtherHistory' | 'Unreadable' } | Aborted | Extract<StopReason, { readonly message: string }>,
+    readonly reason:
+      /** This cluster has never had the position, or a restore has lost it. Clear your data, and begin anew. */
+      | { readonly _tag: 'OtherHistory' }
+      /** The state, or the change at `position`, cannot be read. See `cause`. */
+      | { readonly _tag: 'Unreadable' }
+      | Aborted
+      | Extract<StopReason, { readonly message: string }>,
     options?: { readonly cause?: unknown },
   ) {
     super('message' in reason ? `The server has stopped. ${reason.message}` : sentences[reason._tag], options)

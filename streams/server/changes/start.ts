@@ -8,7 +8,11 @@ import { parsePosition, type Position, positionIn } from './position.js'
 
 /** The options of `changes` and `outcomes`. */
 export interface ChangesOptions extends WaitOptions {
-  /** The `position` of the last change that the reader has. It may come from any server. Default: none. */
+  /**
+   * The `position` of the last change that the reader has. It may come from any server, and the stream waits at a
+   * server that is behind it. A position of another cluster, or one that a restore has lost, fails as `OtherHistory`.
+   * It passes only if its term and checksum agree by chance. Default: none.
+   */
   readonly after?: string | null | undefined
   /**
    * True: a reader without `after` skips the past. A scan or a store gives it the present `State` first, and does the

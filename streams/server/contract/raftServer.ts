@@ -65,6 +65,10 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Proposes a command, at once and only once. `Proposal` emits its progress. Only the leader accepts it; other servers
    * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and reports the result of
    * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
+   *
+   * With `forwardProposals`, a proposal waits through a planned change of the leader: for `leaderWaitMs` in `openRaft`,
+   * and otherwise for four election timeouts. A leader that closes or is removed refuses it, and you may repeat it. A
+   * proposal stays pending at a server whose state machine hangs, so give it a `signal` with a timeout.
    */
   propose(command: Input): Proposal<R>
   /**
@@ -74,7 +78,8 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
   readIndex(options: AbortableRead): Call<ReadEvent<LogIndex>, LogIndex>
   /**
    * Emits an index when the state machine here has applied everything up to it. That includes everything that any
-   * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written.
+   * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written. Without a leader it
+   * fails at once as `NotLeader`, and you may repeat it.
    */
   readIndex(options?: ReadOptions): Reading<LogIndex>
   /**
@@ -115,7 +120,8 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Offers a snapshot (§7). `data` is the state of the state machine after the command at `index`, which it must have
    * received. Once the snapshot is on the disk, the log drops what it replaces. The answer comes at once. You may call
    * it from within `apply$` and from within the state machine. It needs the option `snapshots`, which may be `{}`. For
-   * a `DurableStateMachine`, `data` has the pieces of its `read()`.
+   * a `DurableStateMachine`, `data` has the pieces of its `read()`. Do not change `data` afterwards, because a large
+   * snapshot is not copied.
    */
   snapshot(index: number, data: Uint8Array): SnapshotAnswer
   /**
@@ -144,11 +150,17 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Every command after a position, once and in order, when it is applied here. Where the log no longer has the next
    * one, the state comes in its place. It pauses for `concatMapWithBackpressure` and `for await`. It completes only
    * when the server is closed or killed, and fails with a `ChangesError`. An invalid `after` throws `InvalidOption`.
+   *
+   * At `close()` it first emits the rest of what was applied. With a `scanMachine` it leaves out the commands that
+   * threw or declined, and emits a `State` when the leader has stored its whole state.
    */
   changes(options?: ChangesOptions): IterableObservable<Change<C>>
   /** @internal Each snapshot that the state machine begins with (hot). */
   readonly restored$: Observable<Snapshot>
-  /** Input that was refused, and the notice that this server was removed (hot). */
+  /**
+   * Connections and messages that were refused, each with its reason, and the notice that this server was removed
+   * (hot). The refused end gets only a code and its remedy, so look for the details at the end that refuses.
+   */
   readonly rejected$: IterableObservable<Rejected>
   /** The server's metrics, every `metricsMs` from subscription on (cold). */
   readonly metrics$: IterableObservable<Metrics>

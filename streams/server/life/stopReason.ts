@@ -7,12 +7,16 @@ import { isInstance, messageOf, unlessThrown } from '../../../src/thrown.js'
 
 /** Why a server no longer runs. */
 export type StopReason =
+  /** You have called `close()`. */
   | { readonly _tag: 'Closed' }
+  /** You have called `kill()`. */
   | { readonly _tag: 'Killed' }
+  /** The server has found an invariant of Raft violated. `cause` names it. Please report this. */
   | { readonly _tag: 'InvariantViolation'; readonly message: string; readonly cause: InvariantViolation }
   | StorageError
   | NetworkError
   | StateMachineError
+  /** Something else has thrown `cause`. If that was in rxraft, please report it. */
   | { readonly _tag: 'Failed'; readonly message: string; readonly cause: unknown }
 
 /** Describes a failure for a log. It includes what a state machine threw. */

@@ -31,18 +31,23 @@ import type { Observed } from './observed.js'
 export interface WhileLeading {
   /**
    * Runs `work` in each term in which this server leads, and emits its values (cold). The work begins when the commands
-   * of earlier terms are applied, so the state is current. It is unsubscribed when the server hands over, steps down or
-   * stops, and begins again if a hand-over fails. The stream completes when the server stops. It fails if the work
-   * fails, but not for a call that the end of the lead has refused. Throws `InvalidOption`.
+   * of earlier terms are applied, so the state is current. A store also waits for an activation that is in progress.
+   * The work is unsubscribed when the server hands over, steps down or stops, and begins again if a hand-over fails.
+   * The stream completes when the server stops. It fails if the work fails, but not for a call that the end of the lead
+   * has refused. Throws `InvalidOption`.
    *
    * The commands of this server commit only in the term of the work. But a promise can outlive the work, so pass
-   * `signal` to each call that follows an `await`. It is aborted before any call could reach another leader.
+   * `signal` to each call that follows an `await`. It is aborted before any call could reach another leader, and also
+   * when you unsubscribe or the work fails, but not when the work completes. The server cannot tell the calls of the
+   * work from others, so any of its commands can end as `NotLeader` when the lead ends, even after the work has
+   * completed.
    *
    * A leader that is cut off learns that late, so the work may run on two servers for a moment. `term` is a fencing
    * token, with which another system can refuse the older leader.
    *
    * At `close()`, the work gets the outcomes of its calls in flight, and is unsubscribed before a call is refused. Work
    * that subscribes to `closing$` is served until it completes: for five seconds at most, or a store's `drainMs`.
+   * `closing$` does not emit for a hand-over.
    *
    * @example
    * server
