@@ -61,7 +61,7 @@ it('the page on errors lists every tag of HTTP under its status, and no other', 
     .join('\n')
   const refusals = [...table.matchAll(/(\w+): (\d{3})/g)].map(([, tag, status]) => `${status} ${tag}`)
   const unknown = '504 Indeterminate' // The tag is that of the failure.
-  const shown = [...read('docs/errors.md').matchAll(/^\| (\d{3}) \| ([^|]+) \|/gm)].flatMap(([, status, tags = '']) =>
+  const shown = [...read('docs/kv/errors.md').matchAll(/^\| (\d{3}) \| ([^|]+) \|/gm)].flatMap(([, status, tags = '']) =>
     [...tags.matchAll(/`(\w+)`/g)].map(([, tag]) => `${status} ${tag}`),
   )
   expect(shown.sort()).toEqual([...new Set([...problems, ...refusals, unknown])].sort())
