@@ -65,9 +65,16 @@ export const unknownUser: NetworkUser = { incarnation: null, configuration$: NEV
  *  - `from` of a received message is the server that the sender proved or was configured to be, and `incarnation` is
  *    its data directory. If storages have incarnations (`diskStorage`) and the network does not report them, a server
  *    counts only its own vote;
+ *  - `run` of a received message is what `run()` of its sender gave for that message. Without it, servers never reach a
+ *    new version, and do not detect copies of a directory;
+ *  - `Ended` says that the process of a peer has certainly ended, so an election begins at once. A closed connection
+ *    alone does not prove that;
  *  - an error ends the server. Use it if the network cannot work at all, for example because its port is taken.
  *
  * `networkOver` makes such a network out of any transport for bytes. `openRaft` and `openStore` accept only that kind.
+ *
+ * Pass all data from outside through `inbound`. It does not check the `ends` that you give it, so validate an
+ * incarnation and a run that come from outside.
  */
 export type Network = (message$: Observable<Message>, user?: NetworkUser) => ObservableInput<NetworkEvent>
 
@@ -79,6 +86,10 @@ export type Network = (message$: Observable<Message>, user?: NetworkUser) => Obs
  * const unusable: Network = () => throwError(() => closed) // its server stops, and `stopped$` emits `closed`
  */
 export interface NetworkError {
+  /**
+   * `AddressInUse`: another server has this port or this name. `NetworkFailed`: the network cannot listen, a message is
+   * too long to send, or the transport has ended.
+   */
   readonly _tag: 'AddressInUse' | 'NetworkFailed'
   readonly message: string
   readonly peer?: NodeId

@@ -29,6 +29,7 @@ export { lastIndexOf } from './handServer.js'
 export interface ClusterOptions {
   /** Servers n1, n2, …; all vote. */
   readonly size: number
+  /** The settings of the protocol that differ from Figure 2 of the paper. Default: none. */
   readonly settings?: Partial<Settings>
   /** True: data directories have names, so that a new disk under an old name is noticed (§6). Default false. */
   readonly namedDisks?: boolean
@@ -48,6 +49,7 @@ export interface ClusterOptions {
  * cluster.between(nodeId('n1'), nodeId('n2')) // [RequestVote]
  */
 export class ClusterByHand {
+  /** The names of its servers, with those that have joined. */
   ids: ReadonlyArray<NodeId>
   private readonly settings: Settings
   private readonly step: typeof checkedStep

@@ -12,13 +12,14 @@ export type { SearchBounds } from './search/bounds.js'
 export type { SearchProgress } from './search/explore.js'
 
 /**
- * The options of `search`. docs/simulation.md has the default bounds.
+ * The options of `search`, with its bounds.
  *
  * @example
  * const options: SearchOptions = { settings: { leaderNoop: false }, step: immerStep, symmetry: false, longTurns: true }
  * search({ servers: 2, entries: 0, ...options }).counterexample // null: every property holds
  */
 export interface SearchOptions extends Partial<SearchBounds> {
+  /** The settings of the protocol that differ from Figure 2 of the paper. Default: none. */
   readonly settings?: Partial<Settings>
   /**
    * The rules. Default `checkedStep`. The result must depend only on the arguments. It must not depend on the names of
@@ -50,6 +51,8 @@ export interface Counterexample {
  * Looks at every state that a cluster of the real `step` can reach within the bounds: messages arrive in any order, are
  * lost or doubled, servers crash, and disks take any time. After every step it checks the invariants of the server and
  * the properties of Figure 3. Throws an `Error` if a bound is out of its range.
+ *
+ * It checks only safety. So it does not show that a leader is elected.
  *
  * @example
  * const { states, exhausted, counterexample } = search({ servers: 3, terms: 1, entries: 0, crashes: 0 })

@@ -14,6 +14,7 @@ const simulator = simulating(({ workload }) => softwareOf((workload?.() ?? regis
 type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> & {
   /** The step of every server: `immerStep`, or a wrong step whose mistake must be found. Default `checkedStep`. */
   readonly step?: (server: Server, event: RaftEvent, at: number) => Step
+  /** Makes the state machine, and the commands that the clients send. Default: registers with sessions. */
   readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R, E>
 }
 
@@ -22,6 +23,10 @@ type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> 
  * clocks, and with every random number drawn from the seed. In each round there are faults for a while; then everything
  * is healed, and the cluster must recover. After every step all properties are checked. A violation ends the run and is
  * part of the result; the same seed shows it again. Throws `InvalidOption` if an option cannot work.
+ *
+ * A round has 10 to 40 seconds with faults. Afterwards the cluster must have a leader within 10 election timeouts, its
+ * original number of members within 60 more, and equal states within another 30. The last two deadlines grow by the
+ * time that it takes to send the longest snapshot.
  *
  * @example
  * const { violation, hash } = simulate(7, { servers: 5, forMs: 60_000 })

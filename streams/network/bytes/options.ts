@@ -15,7 +15,8 @@ export interface NetworkOverOptions {
   /**
    * Sends bytes to the server `to`. They may be lost, delayed, doubled or reordered. If it returns a promise or an
    * Observable, the next call for that server waits for it, and carries the messages that have come meanwhile. If it
-   * fails, or takes longer than three to ten seconds by the length of the bytes, those bytes count as lost.
+   * fails, or takes longer than three to ten seconds by the length of the bytes, those bytes count as lost. The
+   * function may keep the bytes. If it returns a promise, choose a `maxBytes` that holds many messages.
    */
   readonly send: (to: string, bytes: Uint8Array) => unknown
   /**
@@ -23,19 +24,34 @@ export interface NetworkOverOptions {
    * once, and stops if the stream ends.
    */
   readonly arrived$: ObservableInput<Uint8Array>
-  /** The most bytes that one `send` carries, at least 512. A longer message travels in fragments. */
+  /**
+   * The most bytes that one `send` carries, at least 512. A longer message travels in fragments. Up to about 270 bytes
+   * of each fragment are its header and its seal.
+   */
   readonly maxBytes: number
   /**
    * A random string of at least 32 characters, which all servers share. It encrypts and authenticates each fragment. Of
-   * several secrets, the server seals with the first, and accepts all.
+   * several secrets, the server seals with the first, and accepts all. So you can rotate the secret, if you finish each
+   * step on all servers before the next one. Default: none, which needs `insecure`.
    */
   readonly secret?: Secret | undefined
-  /** True allows a network without `secret`. Everyone who reaches it can then read all data, and act as a server. */
+  /**
+   * True allows a network without `secret`. Everyone who reaches it can then read all data, and act as a server.
+   * Default false.
+   */
   readonly insecure?: boolean | undefined
-  /** The name of the cluster. Servers with another one are not heard. Default: that of the replica, or `rxraft`. */
+  /**
+   * The name of the cluster. Servers with another name are ignored in silence, so two clusters can share a channel.
+   * Default: the replica's cluster, or `rxraft`.
+   */
   readonly cluster?: string | undefined
-  /** The longest message, before it is split. A longer one to send stops the server, as on TCP. Default 16 MiB. */
+  /**
+   * The longest message, before it is split. A longer one stops its sender with `NetworkFailed`. So keep it above
+   * `maxCommandBytes`, `maxBytesPerMessage` and `maxSnapshotChunkBytes` on all servers. `openRaft` and `openStore`
+   * check that at their start. Default 16 MiB.
+   */
   readonly maxMessageBytes?: number | undefined
+  /** The clock for its timers, for tests in virtual time. Default: real time. */
   readonly scheduler?: SchedulerLike | undefined
 }
 

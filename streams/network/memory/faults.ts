@@ -10,13 +10,13 @@ export interface Faults {
    * the scheduler.
    */
   readonly delayMs: { readonly min: number; readonly max: number }
-  /** The message never arrives, and no server is notified. */
+  /** The fraction of messages that never arrive. No server is notified. Default 0. */
   readonly loss: number
-  /** The message arrives twice. */
+  /** The fraction of messages that arrive twice. Default 0. */
   readonly duplication: number
   /**
-   * The message is held back by 1 ms to `max(1, delayMs.max)`, and later ones overtake it. Without this fault, order is
-   * kept between two servers.
+   * The fraction of messages that are held back by 1 ms to `max(1, delayMs.max)`, so that later ones overtake them.
+   * Without this fault, order is kept between two servers. Default 0.
    */
   readonly reordering: number
 }

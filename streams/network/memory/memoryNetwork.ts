@@ -56,6 +56,7 @@ export interface MemoryNetwork {
   release(id: string): void
   /** Changes the faults that are named, from now on. The others stay. */
   setFaults(faults: Partial<Faults>): void
+  /** Counts what has happened to the messages. Check it, because a fault without an effect has tested nothing. */
   readonly stats: MemoryNetworkStats
 }
 

@@ -38,10 +38,14 @@ export interface MessagePortNetworkOptions {
    */
   readonly peers: Ports | Observable<Ports>
   /**
-   * The most messages that one peer has not taken yet, in number (default 4,096) and in bytes (default 32 MiB; a single
-   * message may be larger). The next one is dropped, and the server gets `Unreachable`.
+   * The most messages that one peer has not taken yet. The next one is dropped, and the server gets `Unreachable`.
+   * Default 4,096.
    */
   readonly maxInFlight?: number
+  /**
+   * The most bytes that one peer has not taken yet, although a single message may be larger. The next message is
+   * dropped. Default 32 MiB.
+   */
   readonly maxInFlightBytes?: number
   /**
    * A peer that takes none of the messages in flight for so long is `Unreachable`. It gets no more until it has taken

@@ -61,6 +61,9 @@ const nodeName: Check = (option, value) => {
  * second one with that name gets `AddressInUse`. Every page of the site can read and write the messages. Throws
  * `InvalidOption`.
  *
+ * A majority of the members must be open tabs, and `freeName` gives each tab a name. Browsers slow down the timers of
+ * hidden pages, so run each server in a worker.
+ *
  * @example
  * const network = broadcastNetwork({ id: 'n1', site: 'shop', peers: ['n2', 'n3'] })
  */

@@ -37,7 +37,10 @@ export interface TcpNetworkOptions {
   readonly id: string
   /** Servers of another cluster are refused. At most 128 characters. */
   readonly clusterId: string
-  /** The identity of this server's data directory: 32 hexadecimal digits. Default: the incarnation of its storage. */
+  /**
+   * The identity of this server's data directory: 32 hexadecimal digits. Default: the incarnation of its storage. A
+   * storage without one, such as the default `memoryStorage`, needs this option.
+   */
   readonly incarnation?: string
   /** Where to listen. Port 0 takes any free port; `listening$` emits it. */
   readonly listen: Address
@@ -67,18 +70,23 @@ export interface TcpNetworkOptions {
   readonly constants?: Constants
   /**
    * The longest frame to send or receive, without the four bytes of its length. A longer frame that arrives closes its
-   * connection. A longer one to send is a `NetworkError`. Default 16 MiB.
+   * connection. A longer one to send is a `NetworkError`. `openRaft` and `openStore` use the default, so they refuse a
+   * `maxCommandBytes`, `maxBytesPerMessage` or `maxSnapshotChunkBytes` that does not fit into it. Default 16 MiB.
    */
   readonly maxFrameBytes?: number
   /**
-   * The most messages that wait for one peer, in number (default 4,096) and in bytes (default 32 MiB; a single message
-   * may be larger). The next one is dropped, and the server gets `Unreachable`.
+   * The most messages that wait for one peer, in each group. The next one is dropped, and the server gets
+   * `Unreachable`. Default 4,096.
    */
   readonly maxQueueMessages?: number
+  /**
+   * The most bytes that wait for one peer, in each group, although a single message may be larger. The next message is
+   * dropped. Default 32 MiB.
+   */
   readonly maxQueueBytes?: number
   /**
    * The most accepted connections. The next one replaces the oldest that has not said hello. If all have, it is
-   * refused. Default 64.
+   * refused. Keep this limit and the next above the number of peers. Default 64.
    */
   readonly maxConnections?: number
   /**

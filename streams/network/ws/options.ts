@@ -39,14 +39,16 @@ export interface WebSocketNetworkOptions
   readonly path?: string | null
   /**
    * The addresses of the other servers. Of two servers, the one whose name comes first calls the other. So give all
-   * servers the whole list. An entry for `id` itself is ignored. A stream of lists changes it.
+   * servers the whole list. An entry for `id` itself is ignored. A stream of lists changes it. This network ignores the
+   * addresses in the log.
    */
   readonly peers: WebSocketUrls | Observable<WebSocketUrls>
   /** The certificates of the authorities that this server trusts, in PEM. Default null: Node's built-in authorities. */
   readonly ca?: string | null
   /**
    * The token that this server sends when it connects, and by default also expects: visible ASCII characters, without
-   * spaces. It is needed unless you give `authenticate`.
+   * spaces. It is needed unless you give `authenticate`, even on loopback, because a proxy may pass on callers from
+   * anywhere. Default null.
    */
   readonly token?: string | null
   /**

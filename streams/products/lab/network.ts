@@ -23,6 +23,7 @@ export type Handler = (request: Uint8Array) => ObservableInput<Uint8Array>
  * const network = labNetwork(options) // the same calls give the same run
  */
 export interface LabNetworkOptions {
+  /** The number of servers that the network connects. */
   readonly servers: number
   /** Default: the real clock. */
   readonly scheduler?: SchedulerLike

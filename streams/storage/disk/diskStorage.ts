@@ -21,8 +21,7 @@ const maxSegmentBytes = 2 ** 30
 /**
  * Figure 2's persistent state in `directory`, which `bootstrap` made. It has a segmented write-ahead log with
  * checksums, and makes one durable write for each batch. Term and vote stand a second time in a file of their own.
- * Snapshots (§7) are files too; the log drops the segments that they replace. docs/inside/formats.md has the format and
- * the rules of recovery.
+ * Snapshots (§7) are files too; the log drops the segments that they replace.
  *
  * Opening locks the directory, reads all of it, and cuts off the incomplete end of a write that a crash interrupted.
  * `open()` fails with `NotBootstrapped`, `WrongIdentity`, `Locked`, `Unreadable`, `Corrupt`, `Unsupported`,
@@ -31,6 +30,9 @@ const maxSegmentBytes = 2 ** 30
  * has returned.
  *
  * By itself it is the storage of group 0. With `createHost` the groups of a machine share the directory.
+ *
+ * On Linux the lock has a Unix socket in the directory, which a killed process leaves behind. `cp -a` and `tar` can
+ * copy such a directory. Node's `fs.cp` refuses sockets, so give it `filter: (path) => !path.endsWith('.sock')`.
  *
  * @example
  * createRaft({ id: 'n1', network, storage: diskStorage('./data/n1', { id: 'n1' }) })

@@ -61,6 +61,7 @@ import { Writer } from './writer.js'
 export interface DiskOptions {
   /** The server that the data must belong to; otherwise opening fails with `WrongIdentity`. Default: any server. */
   readonly id?: string
+  /** The cluster that the data must belong to; otherwise opening fails with `WrongIdentity`. Default: any cluster. */
   readonly clusterId?: string
   /** A segment of this size is followed by a new one. At most 1 GiB. Default 64 MiB. */
   readonly segmentBytes?: number
@@ -69,11 +70,14 @@ export interface DiskOptions {
    * zeros. Default 1 MiB.
    */
   readonly growBytes?: number
-  /** The time without another write after which the durable marker is written. Default 100. */
+  /**
+   * After this time without a write, the storage records how far the log is durable. A start uses that mark to tell
+   * damage from a torn write. Default 100.
+   */
   readonly markAfterMs?: number
   /** The scheduler of that timer. Default: the host's timer, which does not keep the process alive. */
   readonly scheduler?: SchedulerLike
-  /** Default: `node:fs`. */
+  /** The functions that reach the files. A test can inject failures with them. Default: `node:fs`. */
   readonly fileSystem?: FileSystem
   /** Called with each notice for the operator that does not stop the server. Default: it is ignored. */
   readonly notify?: (notice: DiskNotice) => void

@@ -17,6 +17,8 @@ import { connected } from './browser.js'
  * incarnation. A browser may delete the data of a site. Then the server comes back with an empty database, and the
  * others do not count its votes until you replace it (docs/storage.md). Throws `InvalidOption`.
  *
+ * It needs HTTPS or localhost.
+ *
  * @example
  * const storage = indexedDbStorage('shop n1', ['n1', 'n2', 'n3'])
  */

@@ -15,6 +15,9 @@ import { closed, connected } from './database.js'
  * incarnation. So if the directory is lost, the others do not count the votes of this server until you replace it
  * (docs/storage.md). Throws `InvalidOption`.
  *
+ * It needs the package `classic-level`. If the end of LevelDB's own log is damaged, LevelDB drops it silently. The
+ * other servers then treat this server as an older copy, and you replace its disk.
+ *
  * @example
  * const storage = levelStorage('./data/n1', ['n1', 'n2', 'n3'])
  */

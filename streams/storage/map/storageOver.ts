@@ -13,15 +13,20 @@ import { replicaIn } from './replicaMap.js'
 
 /** The options of `storageOver`. */
 export interface StorageOverOptions {
-  /** The name of the database, for messages. */
+  /** The name of the database, for messages. Leave out any password. */
   readonly name: string
-  /** Connects to the map, and creates it if it is missing. Each start of a server calls it once. */
+  /**
+   * Connects to the map, and creates it if it is missing. Each start of a server calls it once. It has no time limit,
+   * but the log says after ten seconds that it still waits.
+   */
   readonly open: () => Awaitable<OrderedMap>
   /**
    * The first voters, which `createRaft` needs for a new map. A server that joins a running cluster has `[]`. Under
-   * `openRaft` and `openStore` a new map begins without members, and `peers` names the founders.
+   * `openRaft` and `openStore` a new map begins without members, and `peers` names the founders. Default: none, so
+   * `createRaft` refuses a new map as `NotBootstrapped`.
    */
   readonly cluster?: ReadonlyArray<string> | Configuration | undefined
+  /** The clock for its timers, for tests in virtual time. Default: real time. */
   readonly scheduler?: SchedulerLike | undefined
 }
 
@@ -36,6 +41,9 @@ export interface MapStorage extends Storage {
  * Makes a storage from an ordered map of bytes with an atomic, durable batch (docs/writing-a-sink.md). The library adds
  * indexes, checksums, the incarnation, runs and snapshots. A server that opens the map stops the one before it as
  * `Locked`. Throws `InvalidOption`.
+ *
+ * A map belongs to one replica, and refuses any other. A map that was emptied gets a new incarnation, so its server
+ * cannot vote twice.
  *
  * @example
  * const inTable = (table: string, connect: (table: string) => Promise<OrderedMap>) =>

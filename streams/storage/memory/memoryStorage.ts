@@ -21,11 +21,11 @@ import { afterWrite, inOneAppend, lastIndexAfter, recordsOf } from './writes.js'
 export interface MemoryStorageOptions {
   /** A slow disk: every write takes this long on `scheduler`. Default 0: it answers within the call. */
   readonly writeMs?: number
-  /** Required with `writeMs`. */
+  /** The clock on which a slow write passes. It is required with `writeMs`. Default: none. */
   readonly scheduler?: SchedulerLike
   /**
-   * The number of the write that fails with `StorageFailed`, counted from 1 over the lifetime of the storage. The
-   * write is lost.
+   * The number of the write that fails with `StorageFailed`, counted from 1 over the lifetime of the storage. The write
+   * is lost. Default: no write fails.
    */
   readonly failAtWrite?: number
   /** The most bytes. A write that would exceed them fails with `StorageFull`. Default: no limit. */

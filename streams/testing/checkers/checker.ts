@@ -35,6 +35,7 @@ export type CheckOf = (record: ClusterRecord) => Check
 
 /** Several checks over one record. `see` answers the first violation that a step shows, or null. */
 export class Checks {
+  /** The facts about the cluster that all these checks share. */
   readonly record = new ClusterRecord()
   private readonly checks: ReadonlyArray<Check>
   /** The checks for each combination of `Moved`, found when it first comes. */

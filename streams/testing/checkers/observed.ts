@@ -62,7 +62,10 @@ export const sameAnswers = <R>(same: (a: R, b: R) => boolean = sameValue): SeenC
 export interface ToldTheTruthOptions<R> {
   /** True if two answers are equal. Default: by their values. */
   readonly same?: (a: R, b: R) => boolean
-  /** For retries, which stand in the log more than once: the first index, at which the command took effect. */
+  /**
+   * For retries, which stand in the log more than once: the first index, at which the command took effect. Default: the
+   * same index.
+   */
   readonly effectiveIndex?: (index: number) => number
 }
 
@@ -120,6 +123,7 @@ export const watchesInOrder: SeenCheckOf = (record) => {
 
 /** The options of `observed`. */
 export interface ObservedOptions<R> extends ToldTheTruthOptions<R> {
+  /** The time limits for the recovery after `Healed`. Default: the limits of `recovers()`. */
   readonly recovery?: Recovery
 }
 

@@ -23,11 +23,15 @@ export class ServerRecord {
    * began late.
    */
   ackedTerm: Term | null = null
+  /** The vote that its disk has acknowledged with `ackedTerm`. */
   ackedVote: NodeId | null = null
   /** Hard states that were written but not acknowledged. */
   private unacked: { readonly seq: number; readonly term: Term; readonly vote: NodeId | null }[] = []
 
-  constructor(public now: Server) {
+  constructor(
+    /** Its state after the latest step. */
+    public now: Server,
+  ) {
     if (now.writeProgress.isComplete) this.acknowledged(now.currentTerm, now.votedFor)
   }
 
@@ -77,7 +81,9 @@ export interface CommittedConfiguration {
  * has acknowledged, and what is committed. It decides nothing, but notes contradictions.
  */
 export class ClusterRecord {
+  /** The record of each server that was seen, by its name. */
   readonly servers = new Map<NodeId, ServerRecord>()
+  /** The latest entries that are known to be committed, by their index. */
   readonly committed = new Window<Committed>()
   /** The end of the newest snapshot that a server had when it was first seen. It was committed before the watch. */
   firstSnapshotIndex = 0

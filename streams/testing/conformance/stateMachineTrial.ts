@@ -15,6 +15,7 @@ import type { DurableStateMachine } from '../../stateMachine/durableStateMachine
  * })
  */
 export interface StateMachineTrial<C> {
+  /** The state machine under test, with a new and empty place for its state. */
   readonly machine: DurableStateMachine<C>
   /**
    * Calls `crash` before each write to a file, until the returned function is called. It gives a state machine on

@@ -37,13 +37,22 @@ export interface StorageConformance {
   readonly hasIncarnation: boolean
   /** An acknowledged write survives a power loss. False: it survives only the end of the server. */
   readonly survivesPowerLoss: boolean
-  /** Makes a storage whose power can fail. Needed for `survivesPowerLoss`; without it, the contrary is not proved. */
+  /**
+   * Makes a storage whose power can fail. Needed for `survivesPowerLoss`; without it, the contrary is not proved. Only
+   * this test finds a commit that is not synced.
+   */
   readonly losingPower?: Made<PowerTrial>
-  /** Makes a storage whose second write can fail. Then nothing more is written. Left out: its writes never fail. */
+  /**
+   * Makes a storage whose second write can fail. Then nothing more is written. Left out: its writes never fail. Let the
+   * commit itself fail, as with a deferred trigger, because only that finds a commit that is not awaited.
+   */
   readonly failing?: Made<FailureTrial>
   /** Makes a storage whose data can be damaged, which opening must find. Left out: it has no checksums. */
   readonly damaged?: Made<DamageTrial>
-  /** A test that takes longer fails. Default 4,000. */
+  /**
+   * A test that takes longer fails. The longest log of the suite has 2,200 entries, and a server's log can have far
+   * more. Default 4,000.
+   */
   readonly limitMs?: number
 }
 

@@ -49,6 +49,9 @@ const defaultLimits: SearchLimits = { maxStates: 2_000_000, maxSteps: 20_000_000
  * times as many steps as the search that found it illegal. Throws an `Error` if an operation returns before it is
  * called, or if a read returns `undefined`. An empty history is `Legal`, with 0 `operations`.
  *
+ * Record `null` for "no value", and `return: null` if no answer came. Assert that your history has operations. The
+ * verdict is `Unknown` if too many operations on one key are concurrent.
+ *
  * @example
  * const { _tag } = checkLinearizability(
  *   [

@@ -6,9 +6,12 @@ import { States } from './states.js'
 
 /** The limits of a search, for each partition. Beyond a limit the verdict is `Unknown`. */
 export interface SearchLimits {
-  /** The most different pairs of done operations and state. They take the memory, some hundred bytes each. */
+  /**
+   * The most different pairs of done operations and state. They take the memory, some hundred bytes each. Default
+   * 2,000,000.
+   */
   readonly maxStates: number
-  /** The most steps of the model. They take the time. */
+  /** The most steps of the model. They take the time. Default 20,000,000. */
   readonly maxSteps: number
 }
 

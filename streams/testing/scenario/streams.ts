@@ -22,6 +22,7 @@ export interface GivenRows {
   readonly cold: <T>(name: string) => Observable<T>
   /** The text of a row that is not a stream; undefined if there is no such row. */
   readonly text: (name: string) => string | undefined
+  /** The virtual clock of the diagram, for your own timers. */
   readonly scheduler: SchedulerLike
 }
 

@@ -6,23 +6,26 @@
  * search(bounds).states // 2427
  */
 export interface SearchBounds {
-  /** Servers n1, n2, …; all vote. */
+  /** The number of voters, which are n1, n2 and so on. At most 5. Default 3. */
   readonly servers: number
-  /** The last term with an election. */
+  /** The last term with an election. Default 1. */
   readonly terms: number
-  /** Commands, each proposed in a batch of its own. */
+  /** Commands, each proposed in a batch of its own. Default 1. */
   readonly entries: number
-  /** Changes of members that a leader accepts, of all leaders together. Each removes one server, whichever (§6). */
+  /**
+   * Changes of members that a leader accepts, of all leaders together. Each removes one server, whichever (§6). Default
+   * 0.
+   */
   readonly changes: number
-  /** Messages in flight at the same time. If more are sent, any of them may be lost. */
+  /** Messages in flight at the same time. If more are sent, any of them may be lost. Default 4. */
   readonly messages: number
-  /** Crashes of all servers together. A restart follows each. */
+  /** Crashes of all servers together. A restart follows each. Default 1. */
   readonly crashes: number
-  /** Messages that arrive twice, for all servers together. */
+  /** Messages that arrive twice, for all servers together. Default 1. */
   readonly duplicates: number
-  /** Heartbeats that come due, of all leaders together. The first AppendEntries of a term does not count. */
+  /** Heartbeats that come due, of all leaders together. The first AppendEntries of a term does not count. Default 0. */
   readonly heartbeats: number
-  /** Different states. A search that reaches this number is not exhausted. */
+  /** Different states. A search that reaches this number is not exhausted. Default 50,000,000. */
   readonly states: number
 }
 

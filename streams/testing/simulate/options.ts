@@ -34,7 +34,8 @@ export interface SimulateOptions<C = unknown, R = unknown> {
   readonly forMs?: number
   /**
    * The faults, each with its relative frequency. `{}`: none. Default: all faults, but each seed leaves some out,
-   * because some bugs show only in the absence of another fault (swarm testing).
+   * because some bugs show only in the absence of another fault (swarm testing). A run fails if a fault that you have
+   * named has no effect in three rounds, because it has then tested nothing.
    */
   readonly faults?: Partial<Readonly<Record<FaultName, number>>>
   /** The operations a second of all clients together. Default 10. */
@@ -46,7 +47,10 @@ export interface SimulateOptions<C = unknown, R = unknown> {
    * themselves. Default true.
    */
   readonly checks?: boolean
-  /** Options of the servers that differ from the defaults. */
+  /**
+   * Options of the servers. Default: the seed varies pre-vote, leases, limits and others, as far as you do not set
+   * them.
+   */
   readonly tuning?: Partial<Tuning>
   /** The commands and their state machine. Default: registers with sessions. */
   readonly workload?: () => Workload<C, R>
@@ -55,15 +59,21 @@ export interface SimulateOptions<C = unknown, R = unknown> {
    * storage in memory.
    */
   readonly disk?: MakeDisk
-  /** Exactly these faults, and none that the seed would choose. Shrinking and recorded failures give such a plan. */
+  /**
+   * Exactly these faults, and none that the seed would choose. Shrinking and recorded failures give such a plan.
+   * Default: the seed makes the plan.
+   */
   readonly plan?: ReadonlyArray<PlannedRound>
   /** Keep the operations in the form that a linearizability checker takes. Default false. */
   readonly history?: boolean
   /** Check at the end that the clients' history is linearizable, if the workload has a model. Default true. */
   readonly linearizable?: boolean
-  /** Receives a readable description of the run, line by line. */
+  /** Receives a readable description of the run, line by line. Default: none. */
   readonly tell?: (line: string) => void
-  /** Called with every step, and the time of the simulation. The step itself has the time of its server's clock. */
+  /**
+   * Called with every step, and the time of the simulation. The step itself has the time of its server's clock.
+   * Default: none.
+   */
   readonly inspect?: (step: Inspection, atMs: number) => void
 }
 

@@ -30,6 +30,9 @@ type Refused<E> = [E] extends [never] ? never : { readonly _tag: 'Declined'; rea
 export interface ScanWorkload<C, S, R = S, E = never> extends Partial<
   Omit<Workload<C, R | Thrown | Refused<E>>, 'stateMachine' | 'command'>
 > {
+  /**
+   * The result of `scanMachine`, which all servers run. Its reducer may read a clock, because only the leader runs it.
+   */
   readonly stateMachine: ScanMachine<C, S, R, E>
   /** The next command of a client; `serial` counts its commands from 1. */
   readonly command: (random: () => number, client: number, serial: number) => NoInfer<C>

@@ -19,6 +19,7 @@ import type { Model } from '../linearizability/model.js'
  * })
  */
 export interface Workload<C, R> {
+  /** Turns commands into bytes and back. */
   readonly codec: Codec<C>
   /**
    * Called for each start of each server. It answers within the call or on the scheduler of its server. With `take`,
@@ -66,6 +67,7 @@ export type JudgedWorkload = Pick<Workload<unknown, unknown>, 'codec' | 'same' |
  * }
  */
 export interface SnapshotMachine<C, R> {
+  /** Applies the commands, and begins with the snapshot that it is given. */
   readonly stateMachine: StateMachine<C, R>
   /** The state, as a snapshot. */
   readonly take: (lastApplied: LogIndex) => ObservableInput<Snapshot>

@@ -24,7 +24,11 @@ type Holds = boolean | void
 export interface SimulatedUser<S, Type extends string = any, Q extends Queries = Queries> {
   /** The key of this user in `users`. */
   readonly name: string
-  /** Dispatches at the user's page. Without `serve`, a replica dispatches with the name as `user`. */
+  /**
+   * Dispatches at the user's page. Without `serve`, a replica dispatches with the name as `user`. To give an
+   * `idempotencyKey`, dispatch inside `request`. A command that is pending while its page reloads ends as
+   * `Indeterminate`.
+   */
   readonly dispatch: <V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions) => Dispatched<V, E>
   /** A linearizable read of the whole state at a replica. */
   readonly read: <T = S>(select?: (state: S) => T, options?: WaitOptions) => Promise<T>
@@ -67,13 +71,21 @@ export interface SimulatedServe<S, Type extends string = string, Result extends 
    * The queries that pages may follow. The simulation checks each result against the state at the page's log position.
    */
   readonly queries?: Q & Queries<S, UserOf<Result>>
+  /** The most queries that one page may follow, as at `serveStore`. */
   readonly maxQueries?: number
+  /** The most rows in all queries of one page, as at `serveStore`. */
   readonly maxQueryRows?: number
+  /** The most bytes of all query results of one page, as at `serveStore`. */
   readonly maxQueryBytes?: number
+  /** The time between two keep-alives, as at `serveStore`. */
   readonly heartbeatMs?: number
+  /** How often `authenticate` checks the token of an open connection again, as at `serveStore`. */
   readonly reauthenticateMs?: number
+  /** The longest message of a page, as at `serveStore`. */
   readonly maxMessageBytes?: number
+  /** The most bytes that wait in the connection of a slow page, as at `serveStore`. */
   readonly maxBufferedBytes?: number
+  /** The most bytes of recent changes that are kept for pages that reconnect, as at `serveStore`. */
   readonly maxRingBytes?: number
   /** The token of a user's page. Default: the name. */
   readonly tokenOf?: (name: string) => string
@@ -105,13 +117,21 @@ interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 
 }
 /* eslint-enable @typescript-eslint/no-explicit-any */
 
-/** An application for `simulateStore`: its code, its users and its rules. */
+/**
+ * An application for `simulateStore`: its code, its users and its rules.
+ *
+ * `replica`, `setup`, `page` and a visit may return a promise, an Observable, or an array of them. A call, such as a
+ * dispatch, counts as an Observable there. So its refusal is an error, but `Declined` and `Indeterminate` are not.
+ */
 export interface SimulatedApp<
   Slices extends AnySlices,
   Result extends Authenticated = boolean,
   Q extends Queries = Queries,
 > extends SimulatedRelease<Slices> {
-  /** With it, each user has a page, which goes offline and reloads. It needs the package `ws`. */
+  /**
+   * With it, each user has a page, which goes offline and reloads. It needs the package `ws`. Pages close 30 seconds
+   * after the last visit, and open again at the end. It applies to `previous` too.
+   */
   readonly serve?: SimulatedServe<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, Result, Q>
   /** Runs at each load of each page. An Observable that it returns is subscribed to. */
   readonly page?: (
@@ -133,7 +153,8 @@ export interface SimulatedApp<
   readonly eventually?: (state: StateOf<NoInfer<Slices>>) => Holds
   /**
    * The release that runs first, with its own `setup`. A simulated operator then deploys this application over it. If
-   * it has `users`, their old pages stay open, and all pages and commands name their version.
+   * it has `users`, their old pages stay open, and all pages and commands name their version. `always` and
+   * `pagesAlways` check only states of the new version.
    */
   readonly previous?: PreviousRelease
 }

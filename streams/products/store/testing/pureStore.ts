@@ -27,6 +27,7 @@ export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
 
 /** The reducers and migrations of an application as pure functions. They freeze the states that they get. */
 export interface PureStore<S, Type extends string = string> {
+  /** The state before the first command, with the initial value of each slice. */
   readonly initial: S
   /**
    * Runs the reducer of a command on a state. By default there is no user, `now` is 0, and the application's version is

@@ -41,6 +41,10 @@ const maxColumns = 2_000
  * the number of runs. It also throws if the rule reads a row that had no value in any run, or if a row hangs at a
  * promise, which needs `searchMarblesAsync`. `text` has the rows that all runs share.
  *
+ * A run lasts 60 columns, and the row `time` can extend it to 2,000. Its last quarter has no faults, so the cluster can
+ * recover. Then the streams of the rule complete, which lets a rule check the final values. The search proposes
+ * `commands` at each server that has no row `client`, and fails if your state machine applies no command.
+ *
  * @example
  * // No server votes in term 0.
  * searchMarbles('cluster  3', {
