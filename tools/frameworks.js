@@ -31,8 +31,8 @@ export const frameworks = (root, consumer, run, freeBase) => {
         await vitest('setups.test.mjs', `--environment=${testEnvironment}`)
       }
     },
-    'the storage of docs/writing-a-sink.md passes its suite': async () => {
-      const page = readFileSync(join(root, 'docs/writing-a-sink.md'), 'utf8')
+    'the storage of docs/sinks.md passes its suite': async () => {
+      const page = readFileSync(join(root, 'docs/sinks.md'), 'utf8')
       for (const [, file, text] of page.matchAll(/```js\n\/\/ (\S+)\n(.*?)```/gs)) writeFileSync(join(consumer, file), text)
       await node('sqliteStorage.test.mjs')
     },

@@ -63,8 +63,8 @@ describe('links between pages', () => {
   })
 
   it('a broken link is noticed', () => {
-    const text = '[a](storage.md) [b](storage.md#the-directory) [c](none.md) [d](storage.md#none)\n\n[e](#none) [f](https://none.example)'
-    expect(brokenLinks({ path: 'docs/a.md', text })).toEqual(['docs/a.md:1 none.md', 'docs/a.md:1 storage.md#none', 'docs/a.md:3 #none'])
+    const text = '[a](sinks.md) [b](sinks.md#the-lock) [c](none.md) [d](sinks.md#none)\n\n[e](#none) [f](https://none.example)'
+    expect(brokenLinks({ path: 'docs/a.md', text })).toEqual(['docs/a.md:1 none.md', 'docs/a.md:1 sinks.md#none', 'docs/a.md:3 #none'])
   })
 
   it('reach every page from the table of contents of its folder, and that table from the one above', () => {
@@ -104,8 +104,8 @@ describe('links between pages', () => {
 
   it('a wrong name of a page or a section is noticed', () => {
     const textWith = (page: string, anchor: string, heading: string): string =>
-      `(docs/${page}.md), docs/storage.md#${anchor}. See docs/storage.md, "${heading}", or "${heading}" in docs/storage.md.
-      <Page name="${page}"> <Page name="storage" anchor="${anchor}">`
+      `(docs/${page}.md), docs/sinks.md#${anchor}. See docs/sinks.md, "${heading}", or "${heading}" in docs/sinks.md.
+      <Page name="${page}"> <Page name="sinks" anchor="${anchor}">`
     expect(placesIn(textWith('kv/cli', 'the-lock', 'The lock')).filter(exists)).toHaveLength(6)
     expect(placesIn(textWith('cli', 'the-key', 'The key')).filter((place) => !exists(place))).toHaveLength(6)
   })

@@ -6,14 +6,13 @@ import type { StorageError } from '../../streams/storage/storage.js'
 import { createServer, prepare } from './example.js'
 import { temporaryDirectory } from './support.js'
 import { iterate } from '../../streams/base/rx/iterable.js'
+import { apiEntries } from '../docs/api.js'
 import { commandsOf } from '../given.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-const page = read('docs/storage.md')
 
 it('the page shows test/storage/example.ts', () => {
-  const shown = /```ts\n([\s\S]*?)```/.exec(page)?.[1]
-  expect(shown).toBe(read('test/storage/example.ts'))
+  expect(read('docs/sinks.md')).toContain(`\`\`\`ts\n${read('test/storage/example.ts')}\`\`\``)
 })
 
 it('and its server keeps its log across a restart', async () => {
@@ -34,7 +33,7 @@ it('and its server keeps its log across a restart', async () => {
   expect(seen).toEqual(['the first day', 'the first day', 'the second day'])
 })
 
-it('the page on errors has a row for every error of a storage', () => {
+it('the reference explains every error of a storage', () => {
   const tags: Record<StorageError['_tag'], true> = {
     NotBootstrapped: true,
     WrongIdentity: true,
@@ -45,8 +44,6 @@ it('the page on errors has a row for every error of a storage', () => {
     StorageFull: true,
     StorageFailed: true,
   }
-  const section = read('docs/errors.md')
-    .split(/^#+ /m)
-    .find((text) => text.startsWith('Errors of a storage\n'))!
-  expect([...section.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, tag]) => tag)).toEqual(Object.keys(tags))
+  const { description } = apiEntries().find(({ name }) => name === 'StorageError')!
+  expect([...description.matchAll(/- `(\w+)`:/g)].map(([, tag]) => tag)).toEqual(Object.keys(tags))
 })

@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs'
 import * as testing from '../../streams/testing.js'
 import { allChecks } from '../../streams/testing/checkers/all.js'
 import { faultNames } from '../../streams/testing/simulate/faults/index.js'
+import { apiEntries } from '../docs/api.js'
 import { run } from './example.js'
 import { text } from './linearizability/linearizabilityExample.js'
 import { right, wrong } from './search/searchExample.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-const page = read('docs/simulation.md')
+const descriptions = new Map(apiEntries().map(({ name, description }) => [name, description]))
 
-it('the page on simulation shows test/testing/example.ts', () => {
-  const shown = /```ts\n([\s\S]*?)```/.exec(page)?.[1]
-  expect(shown).toBe(read('test/testing/example.ts'))
+it('the page on testing shows test/testing/example.ts', () => {
+  expect(read('docs/testing.md')).toContain(`\`\`\`ts\n${read('test/testing/example.ts')}\`\`\``)
 })
 
 it('and it runs: nothing is wrong with it', () => {
@@ -20,30 +20,26 @@ it('and it runs: nothing is wrong with it', () => {
   expect(run.operations).toBeGreaterThan(50)
 })
 
-it('the page names every fault and every checker', () => {
-  expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
-  const names = allChecks.map((check) => Object.entries(testing).find(([, value]) => value === check)?.[0] ?? '')
-  expect(names.filter((name) => name === '' || !page.includes(`\`${name}\``))).toEqual([])
+it('the reference explains every fault', () => {
+  expect(faultNames.filter((name) => !descriptions.get('FaultName')!.includes(`\`${name}\``))).toEqual([])
 })
 
-it('the page names every check of `Seen`, and shows how the example puts them on a cluster', () => {
-  const names = ['noneStops', 'sameAnswers', 'toldTheTruth', 'watchesInOrder', 'recovers', 'linearizable'] as const
-  expect(names.filter((name) => typeof testing[name] !== 'function' || !page.includes(`| \`${name}`))).toEqual([])
-  const block = /## Beside the steps[\s\S]*?```ts\n([\s\S]*?)```/.exec(page)![1]!
-  const shown = block.replace(/^(import .*\n)+\n/, '')
-  expect(read('test/testing/checkers/checkersExample.ts').replace(/^ {2}/gm, '')).toContain(shown)
+it('every checker is exported, and the reference describes it', () => {
+  const ofSteps = allChecks.map((check) => Object.entries(testing).find(([, value]) => value === check)?.[0] ?? '')
+  const ofSeen = ['noneStops', 'sameAnswers', 'toldTheTruth', 'watchesInOrder', 'recovers', 'linearizable']
+  expect([...ofSteps, ...ofSeen].filter((name) => !(name in testing) || !descriptions.get(name))).toEqual([])
 })
 
-it('the page shows the example of a bad history, and its output', () => {
-  expect(page).toContain(`\`\`\`ts\n${read('test/testing/linearizability/linearizabilityExample.ts')}\`\`\``)
-  expect(page).toContain(`\`\`\`text\n${text}\n\`\`\``)
+it('a bad history is shown by its smallest part', () => {
+  expect(text.split('\n')).toEqual([
+    'Not linearizable: of the 4 operations of "x", these 3 allow no order.',
+    '  client a  [10, 20]  ├─┤          put "1"',
+    '  client b  [30, 40]      ├─┤      put "2"',
+    '  client d  [50, 60]          ├─┤  get → "1"',
+  ])
 })
 
-it('the page shows the example of a search, and the result', () => {
-  expect(page).toContain(`\`\`\`ts\n${read('test/testing/search/searchExample.ts')}\`\`\``)
-  const { exhausted, states, depth, counterexample } = right
-  expect(counterexample).toBeNull()
-  expect(exhausted).toBe(true)
-  expect(page).toContain(`${states.toLocaleString('en')} states, ${depth} moves deep`)
-  expect(page).toContain(`"${wrong.counterexample?.violation.invariant}"`)
+it('a small search is exhaustive, and finds a server that forgets its vote', () => {
+  expect(right).toMatchObject({ exhausted: true, states: 2_427, depth: 18, counterexample: null })
+  expect(wrong.counterexample?.violation.invariant).toBe('nothing is promised before it is on disk (Figure 2)')
 })

@@ -6,8 +6,8 @@ import { tabsNetwork } from './example.js'
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 
 it.each([
-  ['docs/sinks-reference.md', 'test/testing/conformance/example.ts'],
-  ['docs/writing-a-sink.md', 'examples/own-sinks/natsNetwork.ts'],
+  ['docs/sinks.md', 'test/testing/conformance/example.ts'],
+  ['docs/sinks.md', 'examples/own-sinks/natsNetwork.ts'],
 ])('%s shows %s', (page, file) => {
   const blocks = [...read(page).matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code]) => code)
   expect(blocks).toContain(read(file))

@@ -9,6 +9,7 @@ import { answer, decline, slice } from '../../../../streams/store.js'
 import { type SimulatedApp, simulateStore, type SimulateStoreOptions, SimulationError } from '../../../../streams/testing.js'
 import { faultNames } from '../../../../streams/products/store/simulate/faults/plan.js'
 import { Time } from '../../../../streams/testing/runtime/time.js'
+import { apiEntries } from '../../../docs/api.js'
 
 const oh = (): never => {
   throw new Error('oh')
@@ -173,9 +174,9 @@ it('a page gets a state whose parts differ in length, on a link that carries one
   expect(story.join()).toMatch(/carries 17 kB.*reloads/)
 })
 
-it('the reference names each fault', async () => {
-  const page = await readFile('docs/simulate-store-reference.md', 'utf8')
-  expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
+it('the reference names each fault', () => {
+  const { description } = apiEntries().find(({ name }) => name === 'StoreFaultName')!
+  expect(faultNames.filter((name) => !description.includes(`\`${name}\``))).toEqual([])
 })
 
 describe('each fault can be chosen alone, and has an effect', () => {
