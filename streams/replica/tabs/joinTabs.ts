@@ -50,6 +50,9 @@ const raftOf = (server: TabServer): TabRaft => ('raft' in server ? server.raft :
  *  - The log is in IndexedDB, so it is there when all tabs were closed. If the open tabs are no majority, one of them
  *    runs the servers of closed tabs too, until these are removed. So `make` may be called more than once.
  *
+ * If half of the open tabs hang, commands wait until you close those tabs. To choose the members yourself, use
+ * `broadcastNetwork`.
+ *
  * Nine tabs have a server. One more waits until another is closed. Completes when the server has stopped. Fails with a
  * `NetworkError` if the page comes neither over https nor from localhost. Throws `InvalidOption`.
  *

@@ -27,11 +27,27 @@ export type RunContext = QueryContext<unknown> & QueryClock
  */
 export interface QueryOptions<S, User, Args, Value, Clock = QueryClock> {
   /**
-   * Returns true if the user may see the result. Any other value denies the query, and a string becomes the message. It
-   * is required if pages have users.
+   * Returns true if the user may see the result. False denies the query, and so does a string, which becomes the
+   * message. It cannot be `async`. It is required if pages have users. Default: every page without a user, and every
+   * call at a server, may see the result.
    */
   readonly allow?: ((state: S, args: Args, context: QueryContext<User> & Clock) => boolean | string) | undefined
-  /** The result: selections, rows and other JSON values, in any shape. Nothing else leaves the server. */
+  /**
+   * Returns the result: selections, rows and other JSON values, in any shape. For a whole table, return its `range()`.
+   * A cursor contains the index values of a row, so a `next` that this function reads itself reaches the page
+   * encrypted, and works only with this query.
+   *
+   * A page shows the effect of its pending commands as follows:
+   *
+   *  - A selection from `by` or `range` changes at once. If a `limit` has cut it, a row that sorts after its last row
+   *    does not show.
+   *  - A row from `get` shows an edit at once. Adding or deleting that row waits for the server.
+   *  - All else waits for the server: other values, a search after `where` or `filterRows`, rows of a table in the
+   *    `view`, and a search with a secret bound or key.
+   *
+   * A bound or key is secret if this function has read the state or the user before that search. It is not secret if it
+   * equals an argument or the user's id, or if the result shows it.
+   */
   readonly select: (state: S, args: Args, context: QueryContext<User> & Clock) => Value
 }
 

@@ -18,7 +18,7 @@ type NeedsIndex = '`where` needs an index of this one field: add `.index(field)`
 /**
  * Returns the items of a list whose field has this value, or is an array that contains it. With several fields or
  * values, one match is enough. Prefer it to `filter` in a view or a query, which then runs again only when a matching
- * item changes.
+ * item changes. Only with a table does the cost of a change stay constant as the collection grows.
  *
  * @example
  * const todos = [{ text: 'write', owner: 'ann', sharedWith: ['ben'] }, { text: 'read', owner: 'cleo', sharedWith: [] }]

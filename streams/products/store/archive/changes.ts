@@ -15,19 +15,25 @@ import { followUntimed } from './untimed.js'
 
 /** Selects changes of an archive. A change must pass all the given options. */
 export interface ArchiveChangesOptions extends WaitOptions {
-  /** Begins after the change with this position. */
+  /** Begins after the change with this position. Default: the start of the archive. */
   readonly after?: string | undefined
-  /** Selects changes from this time on. */
+  /** Selects changes from this time on. Default: the start of the archive. */
   readonly since?: Time | undefined
-  /** Selects changes up to and including this time or position, and approximate ones that may be that early. */
+  /**
+   * Selects changes up to and including this time or position, and approximate ones that may be that early.
+   * Default: the end of the archive.
+   */
   readonly until?: Time | string | undefined
-  /** Selects the commands of this user. */
+  /** Selects the commands of this user. Default: all users. */
   readonly user?: string | undefined
-  /** Selects commands whose type begins with this text. */
+  /** Selects commands whose type begins with this text. Default: all types. */
   readonly type?: string | undefined
-  /** Selects commands that changed something at this path: a slice, a field, the key of a row. */
+  /** Selects commands that changed something at this path: a slice, a field, the key of a row. Default: all paths. */
   readonly row?: ReadonlyArray<string> | undefined
-  /** Receives the error of each unreadable object, and a gap lasts to the next base. Without it, the stream fails. */
+  /**
+   * Receives the error of each object that cannot be read. The stream then skips to the next base, and marks the gap.
+   * Default: the stream fails.
+   */
   readonly onUnreadable?: ((error: ArchiveError) => void) | undefined
 }
 

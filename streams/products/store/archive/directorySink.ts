@@ -25,7 +25,7 @@ const checkName = must('a name within the archive', (name) => typeof name === 's
 
 /**
  * Keeps an archive in a directory that only this user can read. The replicas may share one, or each have their own.
- * Throws `InvalidOption`.
+ * Each listing reads all names of a folder, so prefer a bucket for a `keepMs` of many weeks. Throws `InvalidOption`.
  */
 export const directorySink = (path: string, options: DirectorySinkOptions = {}): ArchiveSink =>
   createSink(path, options, (file) => stat(file).catch(ignoreMissing))

@@ -25,7 +25,10 @@ import { type ArchiveFinding, verifyHistory } from './verify.js'
 
 /** The options of `openArchive`. */
 export interface OpenArchiveOptions extends WaitOptions {
-  /** The history to read. It is needed if the sink has several, because the newest may be that of an empty cluster. */
+  /**
+   * The history to read. It is needed if the sink has several, because the newest may be that of an empty cluster.
+   * Default: the only history.
+   */
   readonly history?: string | undefined
   /** The clock for retries and time slices. Default: the real one. */
   readonly scheduler?: SchedulerLike | undefined
@@ -61,7 +64,10 @@ export interface Archive<S> extends ArchiveHistory {
   backup(moment: ArchiveMoment, options?: WaitOptions): Readable
   /** Emits the changes with the positions of `store.changes`, and completes at the end of the archive. */
   changes(options?: ArchiveChangesOptions): IterableObservable<ArchivedChange<S>>
-  /** Reads every object, replays every entry, and emits what it finds. */
+  /**
+   * Reads every object, replays every entry, and emits what it finds. The archive is sound if the stream completes
+   * without a `Problem`. Objects that expire meanwhile do not count as problems.
+   */
   verify(options?: WaitOptions): IterableObservable<ArchiveFinding>
   /** Emits the index of the entry that a running call has reached. */
   readonly progress$: Observable<number>
@@ -104,6 +110,10 @@ export const chooseInventory = async (access: SinkAccess, history: string | unde
 /**
  * Opens the archive that `openStore({ archive })` has written (docs/archive.md). It needs neither a replica nor the
  * application's code, so nothing checks the type `S` of the state. Rejects with `ArchiveError` or `InvalidOption`.
+ *
+ * It lists every object first, so its time and memory grow with the archive. It retries a failing sink for a minute,
+ * and gives up on a call that makes no progress for ten minutes. It then fails with the sink's error, and reports
+ * neither damage nor a gap.
  */
 export function openArchive<S = Readonly<Record<string, unknown>>>(sink: ArchiveSink, options?: OpenArchiveOptions): Promise<Archive<S>>
 export async function openArchive(sink: ArchiveSink, options: OpenArchiveOptions = {}): Promise<Archive<State>> {

@@ -6,11 +6,21 @@ import { type ArchiveSink, checkSink } from './sink.js'
 
 /** Where a store saves itself continuously, and for how long. */
 export interface ArchiveOptions {
-  /** The replicas may share one sink. If each has its own, each writes a whole archive. */
+  /**
+   * The destination, such as `s3Sink` or `directorySink`. The replicas may share one. If each has its own, each writes
+   * a whole archive.
+   */
   readonly sink: ArchiveSink
-  /** The longest time that a change waits for its upload. Default 10,000. */
+  /**
+   * The longest time that a change waits for its upload. With ten seconds, a busy store uploads about 11,500 objects a
+   * day, and a longer time lowers that number in proportion. An idle store uploads nothing, except once a minute while
+   * it has idempotency keys. Default 10,000.
+   */
   readonly everyMs?: number | undefined
-  /** Each moment stays restorable for at least this long. Default: seven days. */
+  /**
+   * Each moment stays restorable for at least this long. The last state of an idle store stays for ever. Default: seven
+   * days.
+   */
   readonly keepMs?: number | undefined
 }
 

@@ -24,7 +24,10 @@ export interface S3SinkOptions {
   readonly url: string | undefined
   /** Default: the region in the name of the host, or `us-east-1`. If the service refuses that, `AWS_REGION`. */
   readonly region?: string | undefined
-  /** The keys, or a function that is asked before each request, such as a provider of the AWS SDK. */
+  /**
+   * The keys, or a function that returns them, such as `fromNodeProviderChain()` of the AWS SDK. The function is asked
+   * before each request, so it should cache its keys.
+   */
   readonly credentials: S3Credentials | (() => S3Credentials | Promise<S3Credentials>)
 }
 
@@ -36,7 +39,8 @@ const maxSigningKeys = 8
 
 /**
  * Keeps an archive in a bucket of S3, or of a compatible service. It calls only `url`, and never searches for
- * credentials. Throws `InvalidOption`.
+ * credentials. It sends no encryption header, so set the bucket's default encryption. On Bun and Deno an upload reports
+ * no progress, so a very slow one can time out. Throws `InvalidOption`.
  */
 export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
   checkNames(options, ['url', 'region', 'credentials'])

@@ -4,9 +4,18 @@ import type { WaitOptions } from '../../../base/abort.js'
 
 /** The options of a call to a sink. A sink may ignore them. */
 export interface SinkCallOptions extends WaitOptions {
-  /** Takes the number of bytes that were moved, or of objects that were listed. Each report renews the time limit. */
+  /**
+   * Call it with the number of bytes that were moved so far, or of objects that were listed. Each report renews the
+   * time limit, which at a replica is a minute, plus a second for each 100 kB. Default: nobody listens.
+   */
   readonly onProgress?: ((done: number) => void) | undefined
-  /** A `list` with the property `takesLimit` may return only this many objects, those whose names sort first. */
+  /**
+   * Lets `list` return only this many objects, those whose names sort first. Your `list` gets it only if you mark the
+   * function: `Object.assign(list, { takesLimit: true })`. Do not mark a wrapper that filters the listing of another
+   * sink, because the caller takes a shorter listing for the last one, and would miss the rest.
+   *
+   * Default: no limit, so the whole listing must fit into the heap.
+   */
   readonly limit?: number | undefined
 }
 
@@ -19,7 +28,11 @@ export interface ArchiveSink {
   put(name: string, bytes: Uint8Array, options?: SinkCallOptions): Promise<void>
   /** Reads an object. Rejects if it is missing. */
   get(name: string, options?: SinkCallOptions): Promise<Uint8Array>
-  /** Lists all objects whose names begin with `prefix` and sort after `after`, in any order. Both may be empty. */
+  /**
+   * Lists all objects whose names begin with `prefix` and sort after `after`, in any order. Both may be empty. Each
+   * object must have the length that `get` returns, because another length marks an upload that broke off. So a wrapper
+   * that encrypts subtracts the bytes that it adds.
+   */
   list(prefix: string, after: string, options?: SinkCallOptions): Promise<ReadonlyArray<ListedObject>>
   /** Deletes an object. Resolves also if it is missing. */
   delete(name: string, options?: SinkCallOptions): Promise<void>

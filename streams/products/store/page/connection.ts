@@ -53,10 +53,11 @@ import { messageOf } from '../../../../src/thrown.js'
  * const banner = (connection: Connection) => (connection._tag === 'Waiting' ? `Offline: ${connection.reason}` : '')
  */
 export type Connection =
+  /** The page tries this server, and waits for its state. */
   | { readonly _tag: 'Connecting'; readonly url: string }
   /** The state of this server has arrived, and the page follows it. */
   | { readonly _tag: 'Following'; readonly url: string }
-  /** There will be another try. */
+  /** The page has no connection, for this reason. It will try again. */
   | { readonly _tag: 'Waiting'; readonly reason: string }
 
 export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending'> {

@@ -51,8 +51,8 @@ export interface ConnectOptions<
   readonly slices: Slices
   /**
    * The version of the store that this page was built for. The page shows only states of this version, and its commands
-   * name it, so that the store can convert them (docs/versions.md). Without it the page shows any version, and
-   * its commands are refused once a version above 1 is active.
+   * name it, so that the store can convert them (docs/versions.md). Default: the page shows any version, and its
+   * commands are refused once a version above 1 is active.
    */
   readonly version?: number | undefined
   /** Lets the page follow the queries of its servers: see `remoteQueries`. Default: it has only its view. */
@@ -77,7 +77,13 @@ export interface ConnectTuning {
   readonly webSocket: new (url: string) => PageSocket
   /**
    * The credential that the server's `authenticate` receives. A function is called for each new connection, so it can
-   * refresh the token. It may return nothing if no user is logged in. Default null.
+   * refresh the token. It may return nothing if no user is logged in. A page that had a user then keeps that user for
+   * about five seconds, or for about 30 seconds if commands are pending. `renewToken()` skips this wait.
+   *
+   * Let the function refresh an expired token before it returns one. Without `offline`, the page learns its user only
+   * from a server. So if the first token expires before a server has seen it, its commands end as `Refused`.
+   *
+   * Default: no token.
    */
   readonly token: string | null | (() => string | null | undefined | Promise<string | null | undefined>)
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
@@ -85,10 +91,11 @@ export interface ConnectTuning {
   /** How long a server may take to let the page in. Then the next one is tried. Default 10,000. */
   readonly connectTimeoutMs: number
   /**
-   * The waits between two connections. They double from `min` to `max`, and up to half is taken off at random. Default
-   * 200 to 10,000.
+   * The waits between two connections. They double from `min` to `max`, and up to half is taken off at random. After a
+   * server has refused the token, the host or the origin, the page uses `max` at once. Default 200 to 10,000.
    */
   readonly reconnectMs: { readonly min: number; readonly max: number }
+  /** The clock for reconnects and time limits, which a test can replace. Default: real time. */
   readonly scheduler: SchedulerLike
   /** Returns a random number in [0, 1), which spreads out reconnects. Default `Math.random`. */
   readonly random: () => number

@@ -17,8 +17,11 @@ import { shallow } from '../read/shallow.js'
 import { type UseQueryOptions, useResult } from './useResult.js'
 
 /**
- * Follows a query while the component is mounted. Equal arguments are the same query, so they need no `useMemo`. On a
- * server it renders as `Loading`.
+ * Follows a query while the component is mounted. Equal arguments are the same query, so they need no `useMemo`.
+ * Unchanged rows keep their identity, so `memo` works. On a server it renders as `Loading`.
+ *
+ * The hook needs no provider, and works in `StrictMode`. It does not use Suspense, and a refusal reaches no error
+ * boundary, so check `_tag`. No option skips the query, so render the component only when its arguments are known.
  *
  * @example
  * import type { Query, Querying } from 'rxraft/store'

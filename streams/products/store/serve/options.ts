@@ -26,18 +26,31 @@ export type { Authenticated, PartOf, User, UserOf } from './user.js'
 export interface ServeStoreOptions<S = unknown, Type extends string = string, Result extends Authenticated = boolean> extends Partial<
   ServeStoreTuning<Result>
 > {
-  /** `() => true` admits every page. */
+  /**
+   * Checks the `token` of a page. It returns the user, the user's id, or true to admit the page without a user. Any
+   * other value refuses the page, so return false for a wrong token. If it throws or takes ten seconds, the page is
+   * refused too, and `onTrouble` says why. `() => true` admits every page.
+   */
   readonly authenticate: ServeStoreTuning<Result>['authenticate']
-  /** Port 0 takes any free port. */
+  /**
+   * The port of a server that `serveStore` opens itself, without TLS. Port 0 takes any free port. Default: none, so
+   * give either `port` or `server`.
+   */
   readonly port?: number
   /**
    * Your own HTTP or HTTPS server. If it also serves your HTML, the page needs no other address and no `corsOrigins`.
+   * Default: none, so give either `port` or `server`.
    */
   readonly server?: HttpServer | HttpsServer
   /**
-   * The part of the state that a user sees. Nothing else leaves the server. It runs again when a part that it has read
-   * changes; find the items of a user with `where`. `version` is the active one, whose shape the state has. Needed with
-   * users. Default: the whole state.
+   * Returns the part of the state that a user sees. A slice that it leaves out has its initial value in the page.
+   * `version` is the active one, whose shape the state has. If it throws, the page is refused.
+   *
+   * It runs again when a part that it has read changes, and the pages of one user share that run. A key, `where`, `by`
+   * and `range` read only the matching items. Any other use of a collection reads all its items. `tableFrom` and
+   * `mapRows` process all their rows in each run, so give them few.
+   *
+   * It is required with users or `queries`. Default: the whole state.
    */
   readonly view?: (state: S, user: UserOf<Result>, context: { readonly version: number }) => PartOf<S>
   /**
@@ -47,13 +60,14 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
   readonly queries?: Queries<S, UserOf<Result>>
   /**
    * Runs when a page is admitted. It may return a function or a subscription, which is called or unsubscribed when the
-   * page leaves.
+   * page leaves. An error in it goes to `onTrouble`, and the page stays. Default: none.
    */
   readonly onPage?: (user: UserOf<Result>) => TeardownLogic
   /**
    * Returns true if the user may dispatch the command. With any other value the command is `Refused`, and a string
-   * becomes the message. The command is the one that the reducer will get: it has the schema's output as its payload,
-   * and that of an outdated page is converted. It is required if pages have users. Default: true.
+   * becomes the message. It is also `Refused` if this function throws, or if it is `internal`. The function gets the
+   * command as the reducer will: its payload is the schema's output, and the command of an outdated page is converted.
+   * It is required if pages have users. Default: every command that is not `internal`.
    */
   readonly mayDispatch?: (
     command: StoreCommand & { readonly type: Type; readonly version?: number },
@@ -75,7 +89,7 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
  * serveStore(store, { port: 8080, authenticate: () => false, ...tuning }).subscribe()
  */
 export interface ServeStoreTuning<Result extends Authenticated = boolean> {
-  /** Default 127.0.0.1. */
+  /** The address at which `port` listens. Give `0.0.0.0` to let other machines connect. Default: `127.0.0.1`. */
   readonly host: string
   /** The path of the address at which pages connect. Give one if `server` has other WebSockets too. Default: any. */
   readonly path: string
@@ -90,38 +104,57 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
    */
   readonly reauthenticateMs: number
   /**
-   * The public host names under which pages reach this server. A request for an unknown name is refused. Default none.
+   * The public host names under which pages reach this server. A request for an unknown name is refused. Default: none.
    */
   readonly hostNames: ReadonlyArray<string>
-  /** The origins of pages from elsewhere that may connect. Default none: only pages of the same host and port may. */
+  /** The other origins whose pages may connect. Default: none, so only pages of the same host and port may. */
   readonly corsOrigins: ReadonlyArray<string>
-  /** The most connections. The next one is refused. Default 1,000. */
+  /**
+   * The most pages at this replica. The next one is refused, and tries again. After a deployment, all pages may be at
+   * the same replica. Default 1,000.
+   */
   readonly maxConnections: number
-  /** The longest message of a page. A command must fit in it. Default 64 KiB. */
+  /**
+   * The longest message of a page. A command that does not fit is `Overloaded`. The arguments of a query may have 4,096
+   * characters, or about a third of this limit if that is less. At least 1,024. Default 64 KiB.
+   */
   readonly maxMessageBytes: number
   /**
-   * How many bytes may wait in the connection of a slow page. Beyond that, the page gets its changes later. Default 1
-   * MiB.
+   * How many bytes may wait in the connection of a slow page. Beyond that, the page gets its changes later, and it
+   * holds up no other page. Default 1 MiB.
    */
   readonly maxBufferedBytes: number
   /**
-   * How many bytes of recent changes the server keeps for pages that reconnect or lag. A page that is further behind
-   * gets the whole state. Default 4 MiB.
+   * How many bytes of recent changes a server without a `view` keeps for pages that reconnect or lag. A page that is
+   * further behind gets the whole state. Default 4 MiB.
    */
   readonly maxRingBytes: number
-  /** The most queries that one page may follow. The next one is refused. Default 100. */
+  /** The most queries that one page may follow. The next one is refused as `TooMany`. Default 100. */
   readonly maxQueries: number
-  /** The most rows in the selections of all queries of one page. A query beyond them is refused. Default 10,000. */
+  /**
+   * The most rows in the selections of all queries of one page. The query that exceeds this limit is refused as
+   * `TooLarge`, and so are later ones. If that query took 50 ms or more, the server repeats the refusal for 50 times as
+   * long, and for at most five minutes. Default 10,000.
+   */
   readonly maxQueryRows: number
-  /** The maximum size of all query results of one page, as JSON. A query that exceeds it is refused. Default 8 MiB. */
+  /**
+   * The size of all query results of one page together, as JSON. The query that exceeds this limit is refused as
+   * `TooLarge`, and so are later ones. Default 8 MiB.
+   */
   readonly maxQueryBytes: number
-  /** The time between two keep-alives. A page that sends none in that time is cut off. Default 10,000. */
+  /**
+   * The time between two heartbeats. The server disconnects after at most two silent intervals, and the page after
+   * three. Large values travel in parts of 16,384 characters, so a slow link must carry one part in this time.
+   * Default 10,000.
+   */
   readonly heartbeatMs: number
   /**
-   * Gets a sentence if a bug or a function in these options fails a page. The server goes on. Default: a warning on the
-   * console.
+   * Gets a sentence if a bug or a function in these options fails a page. The server goes on. It also warns of a view
+   * or a query that has twice taken 50 ms, and of a change that runs 100 views without changing their results.
+   * Default: a warning on the console.
    */
   readonly onTrouble: (warning: string) => void
+  /** The clock for heartbeats and time limits, which a test can replace. Default: real time. */
   readonly scheduler: SchedulerLike
 }
 

@@ -21,13 +21,22 @@ export interface OfflineOptions {
    * commands. Default 1.
    */
   readonly version?: number
-  /** Gets a sentence if something cannot be stored or restored. The page goes on. Default: a warning on the console. */
+  /**
+   * Gets a sentence if IndexedDB is full, refused, closed or silent for five seconds. The page goes on, reopens the
+   * database, and stores what is missing. If the record of a saved command cannot be updated, its caller gets
+   * `Indeterminate`, and later commands overtake it. The page sends it when the database works again, and `restored$`
+   * reports its outcome. Default: a warning on the console.
+   */
   readonly onTrouble?: (warning: string) => void
 }
 
 /**
  * For the option `offline` of `connectStore`: keeps the state and the pending commands of one user in IndexedDB. They
  * survive a closed page, and each command is applied once or reported, also with several tabs. Throws `InvalidOption`.
+ *
+ * Each tab sends its own commands, and another tab takes them over when it closes. The offline commands of several tabs
+ * keep the order of their dispatch, unless a batch may have been sent already. For that, a tab waits up to 15 seconds
+ * after a reconnect for a tab that has older commands.
  *
  * @example
  * const open = (user: string, token: string) =>

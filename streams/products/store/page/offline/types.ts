@@ -19,6 +19,7 @@ import type { KeptResults } from '../queries/types.js'
  * const logOut = async (offline: OfflineStorage) => console.log(`${await offline.erase()} changes were not sent`)
  */
 export interface OfflineStorage {
+  /** The user whose data this storage keeps, as given to `offlineStorage`. Null if the pages have no users. */
   readonly user: string | null
   /**
    * Resolves with the number of pending commands that `erase()` would delete now, in all tabs of this user, also in

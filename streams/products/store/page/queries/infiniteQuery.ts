@@ -54,6 +54,9 @@ export type InfiniteArgs<Q> = 'limit' extends keyof NonNullable<QueryArgs<Q>>
  * Follows a list that grows with `loadMore` (docs/queries.md). The query must pass its argument `limit` to its search.
  * Each subscriber has its own list, which completes with the page. Throws `InvalidOption`.
  *
+ * Offline, the list opens with its newest stored result. `loadMore` then waits for a connection, unless the page has
+ * stored a longer result that begins with the same rows.
+ *
  * @example
  * import type { Query, Querying, Selection } from 'rxraft/store'
  *

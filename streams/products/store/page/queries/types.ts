@@ -39,8 +39,9 @@ export interface Querying<Q extends Queries> {
   readonly '~queries'?: Q
   /**
    * Follows a live query. It emits the current result at once and then at each change, with the predicted effects of
-   * the page's pending commands. The page keeps the query for a second after you unsubscribe. The stream never fails,
-   * and completes when the page is closed.
+   * the page's pending commands. A new query becomes `Live` only when its result includes the page's earlier commands.
+   * The page keeps the query for a second after you unsubscribe, and while a command is pending. The stream never
+   * fails, and completes when the page is closed.
    */
   query$<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): IterableObservable<QueryResult<QueryValue<Q[Name]>>>
   /** Follows a live query in the form that React's `useSyncExternalStore` takes. `useQuery` does that for you. */
