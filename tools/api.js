@@ -15,7 +15,9 @@ const folder = join(root, 'docs/api')
 
 const api = readApi(root)
 const files = filesOf(api)
-const present = new Map((existsSync(folder) ? readdirSync(folder) : []).map((name) => [name, readFileSync(join(folder, name), 'utf8')]))
+// test/products/kv/rest/metrics.test.ts writes and checks metrics.md, because only a running server has all metrics.
+const names = (existsSync(folder) ? readdirSync(folder) : []).filter((name) => name !== 'metrics.md')
+const present = new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]))
 const stale = [...new Set([...files.keys(), ...present.keys()])].filter((name) => files.get(name) !== present.get(name))
 
 if (!values.check) {

@@ -9,6 +9,9 @@ export const operating: ReadonlyArray<CommandSpec> = [
     notes: [
       'Exits with 5 if no server answers or none knows a leader.',
       'With shards it prints each group, and exits with 5 if one has no leader, or with 1 if a replica has stopped.',
+      'COMMIT is the last log index that a server knows to be committed, and APPLIED is the last one that it has applied.',
+      'With --replicas, VERSION is the active version of a store or the `stateMachineVersion`, and STATE is the size of a store.',
+      'The counts of failed code begin when a replica starts, so run the command twice to see whether they still rise.',
     ],
     examples: [
       'rxraft status',
@@ -28,6 +31,8 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'It reads the steps that the servers recorded: from all servers, or from data directories of servers that no longer run.',
       'It prints each leader, the cause of each election, and what was slow. Times are in UTC.',
       'It saves the steps around the last election to a file, which the playground can open (docs/monitoring.md).',
+      'With shards, the report has all groups, and the file has the steps of --group.',
+      'A violation that --check finds is a bug in rxraft: please report it with the file.',
     ],
     examples: ['rxraft incident', 'rxraft incident --group 2', 'rxraft incident /var/lib/rxraft/n1 ./n2 ./n3 --at 03:12:04 --check'],
     settings: ofGroup,
@@ -117,6 +122,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'The backup is consistent: it has every write that was acknowledged before it began. Writes continue meanwhile.',
       'A sharded store is saved whole, one group after another. --group saves one of them alone.',
       'It is read back and checked before it replaces an older FILE. FILE may be a link or a pipe: /dev/stdout.',
+      'With --replicas, a FILE with a backup of another history or of a later moment is kept as FILE.kept-….',
     ],
     examples: [
       'rxraft backup monday.rxraft --endpoints 10.0.0.2:7401',

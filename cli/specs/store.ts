@@ -12,6 +12,10 @@ export const store: ReadonlyArray<CommandSpec> = [
       'The keys are a path: a slice, a field, a row, and so on. Exits with 4 if there is no such part.',
       'A table is printed as lines of key, tab and row. Any other value is JSON, with a summary in the place of each table.',
       'The output shows one moment, and has every command that was acknowledged before (docs/store-cli.md).',
+      'Bytes are {"$bytes":"AQI="} in base64, and a key that begins with $ has one more $. A value may have 64 MiB of JSON.',
+      'With --json, each row is {"key":…,"row":…}, and the last line has `count` and `next`.',
+      `A VALUE such as 7 is a number, and ann and '"7"' are strings. A number that would lose precision is read as a string.`,
+      'A JSON array has a value for each field of --by. After its first value, null finds the rows without a value.',
     ],
     examples: [
       'rxraft state --replicas 10.0.0.1:7501',
@@ -41,8 +45,11 @@ export const store: ReadonlyArray<CommandSpec> = [
     usage: 'follow [type]',
     summary: 'print the commands of `openStore` or a `scanMachine` whose type begins with TYPE, as they happen',
     notes: [
-      'Each command is a line: index, outcome, type, user, payload. Exits with 5 if its replica stops or is cut off.',
-      "The type of a scan's command is its field `type` or `_tag`.",
+      'Each command is a line: index, outcome, type, user, payload. A reader that is 16 Mi characters behind ends as TooSlow.',
+      'If its replica stops or is cut off, it goes on at another one of --replicas. Exits with 5 if none serves.',
+      'A line with Skipped names entries that it may have missed. Replaced stands for a migration, or for a snapshot.',
+      "The type of a scan's command is its field `type` or `_tag`, if that is a string of at most 64 characters, or else (scan).",
+      "A scan's outcome Applied is Reduced with --json, as for a store.",
     ],
     examples: ['rxraft follow --replicas 10.0.0.1:7501', 'rxraft follow box/paid --patches --limit 1 --json'],
     settings,
@@ -59,6 +66,7 @@ export const store: ReadonlyArray<CommandSpec> = [
     notes: [
       'It serves the page itself until it is interrupted, and it only reads (docs/dashboard.md).',
       'Every holder of its token sees all data. Each read of data is a line on stderr.',
+      'A proxy may serve it below a path that ends with a slash, if the proxy removes that path.',
     ],
     examples: [
       'rxraft dashboard --data ./data',
@@ -71,7 +79,7 @@ export const store: ReadonlyArray<CommandSpec> = [
       ['--listen <HOST>', 'the address of the page (default: 127.0.0.1)'],
       ['--insecure', 'allow an address beyond loopback, although the page has no TLS'],
       ['--host-names <LIST>', 'the host names under which a proxy serves the page'],
-      ['--token-file <FILE>', 'the token that the page asks for (default: a random one, in the printed link)'],
+      ['--token-file <FILE>', 'the token of the page, with at least 16 characters (default: a random one, in the printed link)'],
       ['--payloads', 'also show the payloads of commands'],
       ['--archive <PLACE>', 'the directory or bucket of the archive, for the history of rows'],
       ['--history <NAME>', 'the history in that archive (default: the one that the replicas write)'],
@@ -85,6 +93,8 @@ export const store: ReadonlyArray<CommandSpec> = [
     notes: [
       'The replica checks the payload with the schema of the reducer. It prints the answer, or exits with 1 if the reducer declines.',
       'It never sends a command twice. If the outcome is unknown, look at `rxraft state` before you retry.',
+      'A request may have 16 MiB, and its command must fit into `maxCommandBytes`.',
+      'With --lines, each command waits for the one before. At Ctrl-C it names the line to resume from.',
     ],
     examples: [
       'rxraft dispatch counter/added 5 --replicas 10.0.0.1:7501',

@@ -18,7 +18,7 @@ const entryOf = (section: string): ApiEntry => {
 
 export const apiEntries = (): ReadonlyArray<ApiEntry> =>
   pages()
-    .filter(({ path }) => path.startsWith('docs/api/'))
+    .filter(({ path }) => path.startsWith('docs/api/') && path !== 'docs/api/metrics.md')
     .flatMap(({ text }) => text.split(/^#{2,3} /m).slice(1))
     .map(entryOf)
 

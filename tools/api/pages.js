@@ -112,9 +112,9 @@ const tagOf = ({ text, comment }) => [`\`${text.replace(/\s+/g, ' ')}\``, markdo
 const contents = (pages) =>
   paragraphs([
     '# API reference',
-    'Each page describes one entry point. `npm run api` writes the pages from the doc comments, which your editor shows too.',
+    'Each entry point has a page. `npm run api` writes these pages from the doc comments, which your editor shows too.',
     [
-      '| entry point | contents |',
+      '| page | contents |',
       '|---|---|',
       ...pages.map(({ name, comment }) => {
         const [summary] = comment
@@ -123,6 +123,7 @@ const contents = (pages) =>
           .split(/(?<=\.) /)
         return `| [\`${entryOf(name)}\`](${name}.md) | ${summary} |`
       }),
+      '| [Metrics](metrics.md) | all metrics of `/metrics`, with their help texts. |',
     ].join('\n'),
     'A page has its functions, classes and constants first, and then its types. The types that signatures name, but that you\n' +
       'cannot import, come last.',

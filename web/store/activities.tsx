@@ -10,6 +10,8 @@ import { dateOf } from './texts.js'
 
 interface Column {
   readonly title: string
+  /** The tooltip of the heading. */
+  readonly meaning: string
   /** `more` is left out where the page is narrow, and `bad` is red unless it is zero. */
   readonly kind: string
   readonly figure: (activity: Activity, seconds: number) => number | null
@@ -24,12 +26,36 @@ const latency = (part: number): Pick<Column, 'figure' | 'text'> => ({
 const rateText = (rate: number): string => `${rate < 10 ? Number(rate.toPrecision(rate < 1 ? 1 : 2)) : count(rate)}/s`
 
 const columns: ReadonlyArray<Column> = [
-  { title: 'Rate', kind: '', figure: ({ runs }, seconds) => (seconds === 0 ? null : sum(runs) / seconds), text: rateText },
-  { title: 'Failed', kind: 'bad', figure: ({ failures }) => sum(failures), text: count },
-  { title: 'Ever failed', kind: 'more', figure: ({ failuresSinceStart }) => failuresSinceStart, text: count },
-  { title: 'Declined', kind: 'more', figure: ({ kind, declined }) => (kind === 'reducer' ? declined : null), text: count },
-  { title: 'p50', kind: 'more', ...latency(0.5) },
-  { title: 'p99', kind: '', ...latency(0.99) },
+  {
+    title: 'Rate',
+    meaning: 'Runs a second at all replicas, in the last minute',
+    kind: '',
+    figure: ({ runs }, seconds) => (seconds === 0 ? null : sum(runs) / seconds),
+    text: rateText,
+  },
+  {
+    title: 'Failed',
+    meaning: 'Failed runs at all replicas, in the last minute',
+    kind: 'bad',
+    figure: ({ failures }) => sum(failures),
+    text: count,
+  },
+  {
+    title: 'Ever failed',
+    meaning: 'Failed runs since each replica started',
+    kind: 'more',
+    figure: ({ failuresSinceStart }) => failuresSinceStart,
+    text: count,
+  },
+  {
+    title: 'Declined',
+    meaning: 'Declined commands in the last minute. They are not failures',
+    kind: 'more',
+    figure: ({ kind, declined }) => (kind === 'reducer' ? declined : null),
+    text: count,
+  },
+  { title: 'p50', meaning: 'The median time of a run in the last minute, without the commit', kind: 'more', ...latency(0.5) },
+  { title: 'p99', meaning: 'The 99th percentile of the time of a run in the last minute', kind: '', ...latency(0.99) },
 ]
 
 const keyOf = ({ kind, name }: Activity): string => `${kind} ${name}`
@@ -54,8 +80,8 @@ export const Activities = ({ activities, intervals, lastThrows }: Pick<Overview,
   const sorted = activities.toSorted((a, b) => (order.isAscending ? compare(a, b) : compare(b, a)) || byTrouble(lastThrows, a, b))
   const chosen = sorted.find((one) => keyOf(one) === chosenKey) ?? sorted[0]
   const direction = order.isAscending ? 'ascending' : 'descending'
-  const heading = (title: string, kind: string) => (
-    <th scope="col" class={kind} aria-sort={title === order.title ? direction : undefined}>
+  const heading = (title: string, kind: string, meaning?: string) => (
+    <th scope="col" class={kind} title={meaning} aria-sort={title === order.title ? direction : undefined}>
       <button type="button" onClick={() => setOrder({ title, isAscending: title === order.title ? !order.isAscending : title === 'Name' })}>
         {title}
       </button>
@@ -77,7 +103,7 @@ export const Activities = ({ activities, intervals, lastThrows }: Pick<Overview,
                 <th scope="col" class="more">
                   Runs
                 </th>
-                {columns.map(({ title, kind }) => heading(title, `number ${kind}`))}
+                {columns.map(({ title, kind, meaning }) => heading(title, `number ${kind}`, meaning))}
               </tr>
             </thead>
             <tbody>

@@ -70,13 +70,13 @@ const Members = ({ members }: Pick<Overview, 'members'>) => (
           <th scope="col">Name</th>
           <th scope="col">Role</th>
           <th scope="col">Ready</th>
-          <th scope="col" class="number">
+          <th scope="col" class="number" title="Committed entries that the replica has not applied">
             Behind
           </th>
-          <th scope="col" class="number more">
+          <th scope="col" class="number more" title="The last log index that the replica has applied">
             Applied
           </th>
-          <th scope="col" class="number">
+          <th scope="col" class="number" title="The active version of the application">
             Version
           </th>
         </tr>

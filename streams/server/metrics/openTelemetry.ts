@@ -12,9 +12,15 @@ import { type MetricFamily, raftFamilies } from './metricFamilies.js'
  */
 export interface Meter {
   /** Makes an instrument for a value that goes up and down. */
-  createObservableGauge(name: string, options?: { readonly description?: string }): MeterInstrument
+  createObservableGauge(name: string, options?: InstrumentOptions): MeterInstrument
   /** Makes an instrument for a value that only grows. */
-  createObservableCounter(name: string, options?: { readonly description?: string }): MeterInstrument
+  createObservableCounter(name: string, options?: InstrumentOptions): MeterInstrument
+}
+
+/** What `reportMetrics` tells a meter about an instrument. */
+interface InstrumentOptions {
+  /** The help text of the metric. Default: no description. */
+  readonly description?: string
 }
 
 /**
@@ -39,7 +45,8 @@ export type MeterCallback = (result: { observe(value: number, attributes?: Recor
 /**
  * Reports a server's metrics to OpenTelemetry, under the names that `/metrics` has, for as long as it is subscribed to.
  * A histogram comes as three counters, `…_bucket`, `…_sum` and `…_count`, which is how Prometheus stores one. The
- * stream emits nothing, and completes with `metrics$`. Each gauge then ends with a 0.
+ * stream emits nothing, and completes with `metrics$`. Each gauge then ends with a 0. OpenTelemetry cannot end a
+ * series, so a former leader also reports 0 for its followers.
  *
  * @example
  * import { metrics } from '@opentelemetry/api'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { asyncScheduler, noop } from 'rxjs'
 import { countedBackups } from '../../../../streams/replica/backup/counted.js'
@@ -15,11 +15,14 @@ import { HangWatch } from '../../../../streams/products/store/jobs/hangWatch.js'
 import { scheduleFamilies } from '../../../../streams/products/store/jobs/metrics.js'
 import { pageFamilies } from '../../../../streams/products/store/serve/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
+import { type Metric, metricsIn, metricsPage } from './metricsPage.js'
 import { manualPages } from '../../../docs/pages.js'
 
+const pagePath = 'docs/api/metrics.md'
+
 let cluster: HttpCluster
-/** The metrics that a leader and a replica of an application report, by name, with the help text of each. */
-let reported: ReadonlyMap<string, string>
+/** The metrics that a leader and a replica of an application report, by name. */
+let reported: ReadonlyMap<string, Metric>
 beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
@@ -44,7 +47,7 @@ beforeAll(async () => {
     () => families,
     () => undefined,
   ).metrics()
-  reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
+  reported = metricsIn(text, ofReplica)
 })
 afterAll(() => cluster.close())
 
@@ -56,16 +59,19 @@ const namesIn = (file: string): ReadonlyArray<string> =>
 
 describe('the metrics of /metrics', () => {
   it('are all on their page, with the help text that /metrics has', () => {
-    const page = readFileSync('docs/metrics.md', 'utf8')
-    const rows = [...page.matchAll(/^\| `(\w+)` \| (.+?) \|$/gm)].map(([, name, help]) => [name, help])
-    expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(reported))
+    const page = metricsPage([...reported.values()])
+    if (process.env['GOLDEN'] === 'write') writeFileSync(pagePath, page)
+    // After a change of a metric, `GOLDEN=write npm run jest -- test/products/kv/rest/metrics.test.ts` writes the page.
+    expect(readFileSync(pagePath, 'utf8')).toBe(page)
+    expect([...page.matchAll(/^\| `(\w+)` \| (?:counter|gauge|histogram) \|/gm)].map(([, name]) => name).sort()).toEqual(
+      [...reported.keys()].sort(),
+    )
   })
 
-  it('have a row in the manual for every alert', () => {
-    const page = readFileSync('docs/monitoring.md', 'utf8')
-    const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
+  it('have a remedy in every alert', () => {
+    const alerts = readFileSync('examples/service/alerts.yml', 'utf8').split('- alert: ').slice(1)
     expect(alerts.length).toBeGreaterThan(5)
-    expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])
+    expect(alerts.filter((alert) => !/^ +remedy: \S/m.test(alert))).toEqual([])
   })
 
   it('have made every alert fire in a recorded outage', () => {
@@ -77,7 +83,7 @@ describe('the metrics of /metrics', () => {
   })
 
   it('are the only ones that pages name', () => {
-    const names = manualPages().flatMap(({ path }) => namesIn(path))
+    const names = [pagePath, ...manualPages().map(({ path }) => path)].flatMap(namesIn)
     expect(names.length).toBeGreaterThan(60)
     expect(names.filter((name) => !reported.has(name))).toEqual([])
   })
