@@ -12,26 +12,28 @@ import { known } from '../../options/given.js'
  * createKvServer({ id: 'n1', network, storage, limits })
  */
 export interface KvLimits extends ClientLimits {
+  /** A longer key is refused with `KeyTooLong`. Default 4,096. */
   readonly maxKeyBytes: number
-  /** The same limit applies to the result of `Append`. */
+  /** A longer value is refused with `ValueTooLarge`, also as the result of `Append`. Default 1 MiB. */
   readonly maxValueBytes: number
-  /** Comparisons and operations of a transaction, nested ones included. */
+  /** The most comparisons and operations of a transaction, including nested ones. Default 128. */
   readonly maxTxnOps: number
   /**
    * Memory for the current versions of all keys, estimated; a write that would exceed it is refused with `StoreFull`.
+   * Default 1 GiB.
    */
   readonly maxLiveBytes: number
   /**
    * The most revisions in the history. Beyond it the oldest are forgotten, as by `Compact`, an eighth of the bound at a
-   * time.
+   * time. Default 100,000.
    */
   readonly maxHistoryRevisions: number
   /**
    * The most memory that only the history uses, estimated. Beyond it the oldest revisions are forgotten in the same
-   * way.
+   * way. Default 64 MiB.
    */
   readonly maxHistoryBytes: number
-  /** The most leases. One more is refused with `TooManyLeases`. */
+  /** The most leases. One more is refused with `TooManyLeases`. Default 1,000,000. */
   readonly maxLeases: number
 }
 

@@ -8,7 +8,7 @@ import type { KeyChange, KeyValue } from './keyValue.js'
 import { Layer } from './layer.js'
 import { stateAt, unreadable, type KeyVersions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
-import { selecting } from './selection.js'
+import { selecting, type Selection } from './selection.js'
 import { atOnce, type TimeSliced } from '../../timeSlices.js'
 import { countingIn } from './tree.js'
 import type { SortedMap } from '../service/sortedMap.js'
@@ -69,7 +69,10 @@ export function* readingRange(versions: KeyVersions, query: Range, maxBytes = In
 export const get = (
   store: KeyVersions,
   key: Key,
-  options: { readonly revision?: Revision } = {},
+  options: {
+    /** Reads the key as it was right after this revision. Default: the present one. */
+    readonly revision?: Revision
+  } = {},
 ): either.Either<Unreadable, KeyValue | null> => {
   checkNames(options, ['revision'])
   const read = readKey(store, { _tag: 'Get', key, revision: options.revision ?? null })
@@ -87,7 +90,18 @@ export const get = (
 export const range = (
   store: KeyVersions,
   keys: KeyRange,
-  options: Partial<Pick<Range, 'limit' | 'revision' | 'keysOnly' | 'count' | 'select'>> = {},
+  options: {
+    /** The most keys in the answer. With 0 and `count`, the answer has only their number. Default null: all keys. */
+    readonly limit?: Range['limit']
+    /** Reads the keys as they were right after this revision. Default null: the present one. */
+    readonly revision?: Range['revision']
+    /** Leaves out the values. Default false. */
+    readonly keysOnly?: boolean
+    /** Also counts the whole range, beyond the limit and all bounds. This visits each of its keys. Default false. */
+    readonly count?: boolean
+    /** Another order, and bounds for the revisions of the keys. Default: all keys, in the order of their bytes. */
+    readonly select?: Selection
+  } = {},
 ): either.Either<Unreadable, Ranged> => {
   checkNames(options, ['limit', 'revision', 'keysOnly', 'count', 'select'])
   const read = readRange(store, { _tag: 'Range', range: keys, limit: null, revision: null, keysOnly: false, count: false, ...options })
@@ -105,7 +119,11 @@ export const range = (
  * const store = emptyStore()
  * eventsSince(store, revision(2), withPrefix(key('users/')))
  */
-export const eventsSince = (store: KeyVersions, from: Revision, keys: KeyRange = everything): either.Either<Compacted, Iterable<KeyChange>> =>
+export const eventsSince = (
+  store: KeyVersions,
+  from: Revision,
+  keys: KeyRange = everything,
+): either.Either<Compacted, Iterable<KeyChange>> =>
   from < store.compactRevision
     ? either.left({ _tag: 'Compacted', compactRevision: store.compactRevision })
     : either.right({ [Symbol.iterator]: () => changesFrom(store, from, keys) })

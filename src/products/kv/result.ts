@@ -61,13 +61,19 @@ export type KvAnswer =
 
 /** Why nothing was done. */
 export type KvRefusal =
+  /** The server cannot decode the command. `reason` says what is wrong with its bytes. */
   | { readonly _tag: 'Malformed'; readonly reason: string }
   | Compacted
   | FutureRevision
+  /** A key must have at least one byte. */
   | { readonly _tag: 'KeyEmpty' }
+  /** A key has more than `maxKeyBytes` bytes. */
   | { readonly _tag: 'KeyTooLong'; readonly maxKeyBytes: number }
+  /** A value has more than `maxValueBytes` bytes, or would have them after an append. */
   | { readonly _tag: 'ValueTooLarge'; readonly maxValueBytes: number }
+  /** A transaction has more than `maxTxnOps` comparisons and operations, including nested ones. */
   | { readonly _tag: 'TxnTooLarge'; readonly maxTxnOps: number }
+  /** The write would take the present keys and values beyond `maxLiveBytes`. Delete keys, or raise that limit. */
   | { readonly _tag: 'StoreFull'; readonly maxLiveBytes: number }
   | ClientRefusal
   /** The request names a history, and the store has another. */
@@ -77,9 +83,11 @@ export type KvRefusal =
   /** A put was to keep the value or the lease of a key that is not there. */
   | { readonly _tag: 'KeyNotFound' }
   | LeaseNotFound
+  /** A grant names the id of a lease that has not ended. Choose another id. */
   | { readonly _tag: 'LeaseExists'; readonly id: LeaseId }
   /** A command of the log would answer with more than this, as an estimate of the memory. */
   | { readonly _tag: 'AnswerTooLarge'; readonly maxBytes: number }
+  /** The store has `maxLeases` leases already. Revoke some, or raise that limit. */
   | { readonly _tag: 'TooManyLeases'; readonly maxLeases: number }
   /** Another group holds these keys: it is the one to ask for all that begin with `prefix`. */
   | ({ readonly _tag: 'WrongShard' } & Part)

@@ -57,8 +57,11 @@ const bytesPerTimeSlice = 64 * 1024
 
 /** Why this version cannot restore a snapshot from these bytes. */
 export type SnapshotError =
+  /** The bytes do not begin as a snapshot of a key/value store does. */
   | { readonly _tag: 'NoSnapshot' }
+  /** This release cannot read the format `version`. Run the release that wrote it, or a later one. */
   | { readonly _tag: 'UnknownSnapshotVersion'; readonly version: number }
+  /** The snapshot is incomplete, or its bytes have changed. Take it from another server. */
   | { readonly _tag: 'DamagedSnapshot'; readonly reason: string }
 
 /** A snapshot error as a sentence that says what to do. */

@@ -21,10 +21,15 @@ export interface RememberedAnswer<R> {
 
 /** Why a command of a client is not executed. */
 export type ClientRefusal =
+  /** The session has ended, or never existed. Its unanswered commands may have been applied. Register a new one. */
   | { readonly _tag: 'UnknownSession'; readonly session: SessionId }
+  /** The client has confirmed all answers below `firstUnanswered`, so the store has forgotten this one. */
   | { readonly _tag: 'SerialAnswered'; readonly firstUnanswered: Serial }
+  /** The session would have more than `maxUnanswered` open serials. Wait for answers, and repeat the command. */
   | { readonly _tag: 'TooManyUnanswered'; readonly maxUnanswered: number }
+  /** Another command has used this serial or this idempotency key. */
   | { readonly _tag: 'DifferentCommand' }
+  /** The idempotency key is empty, or has more than `maxIdempotencyKeyBytes` bytes. */
   | { readonly _tag: 'IdempotencyKeyUnfit'; readonly maxIdempotencyKeyBytes: number }
 
 /**

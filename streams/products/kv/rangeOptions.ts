@@ -16,22 +16,28 @@ import { flag, oneOf, optional, whole } from '../../../src/options/checks.js'
  * const { count } = await client.range('users/', { countOnly: true })
  */
 export interface RangeOptions {
-  /** Read the keys as they were right after this revision. */
+  /** Read the keys as they were right after this revision. Default: the present one. */
   readonly revision?: number
-  /** The most keys in the answer. It counts after the bounds, in the order that is asked for. */
+  /**
+   * The most keys in the answer. It counts after the bounds, in the order that is asked for. Default: as many as the
+   * server gives in one answer.
+   */
   readonly limit?: number
   /** Default `key`. Equal ones come in the order of their keys. */
   readonly sortBy?: SortBy
+  /** Reverses the order of `sortBy`, so that the greatest comes first. Default false. */
   readonly descending?: boolean
-  /** Only keys that were written at this revision or later. */
+  /** Only keys that were last written at this revision or later. Default: no bound. */
   readonly minModRevision?: number
+  /** Only keys that were last written at this revision or earlier. Default: no bound. */
   readonly maxModRevision?: number
-  /** Only keys that were made at this revision or later. */
+  /** Only keys that were made at this revision or later. Default: no bound. */
   readonly minCreateRevision?: number
+  /** Only keys that were made at this revision or earlier. Default: no bound. */
   readonly maxCreateRevision?: number
-  /** Leave out the values: they are empty. */
+  /** Leave out the values: they are empty. Default false. */
   readonly keysOnly?: boolean
-  /** Only return how many keys there are, in `count`. Bounds and `limit` do not matter for it. */
+  /** Only return how many keys there are, in `count`. Bounds and `limit` do not matter for it. Default false. */
   readonly countOnly?: boolean
 }
 

@@ -24,7 +24,11 @@ export type Delivery =
   | { readonly _tag: 'Lost'; readonly message: string }
 
 /** A change of one key, as a client sees it. */
-export type WatchEvent = { readonly _tag: 'Put'; readonly kv: KeyValue } | { readonly _tag: 'Delete'; readonly key: Key }
+export type WatchEvent =
+  /** The key was created or written. `kv` has its new value. */
+  | { readonly _tag: 'Put'; readonly kv: KeyValue }
+  /** A command has deleted the key, or its lease has ended. */
+  | { readonly _tag: 'Delete'; readonly key: Key }
 
 /** A part that another group holds. That group's revisions go on after `switchedAt`; left out: they begin anew. */
 export interface WatchedPart extends Part {

@@ -47,6 +47,7 @@ export type KvAnswerOf<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { reado
 export interface Question<A, C extends KvCommand = KvCommand> {
   /** @internal Left if it cannot be sent. */
   readonly command: commands.Command<C>
+  /** Converts the store's answer into the result that the caller gets. */
   readonly answerOf: (answer: KvAnswer) => A
 }
 

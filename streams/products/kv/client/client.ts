@@ -30,7 +30,14 @@ export interface LoadOptions extends CallOptions {
  */
 export interface Client extends Disposing {
   /** Writes a value. With `lease`, the key is deleted when that lease ends. */
-  put(key: string, value: string | Uint8Array, options?: CallOptions & { readonly lease?: string }): Promise<KvWritten>
+  put(
+    key: string,
+    value: string | Uint8Array,
+    options?: CallOptions & {
+      /** The id of a lease, whose end deletes the key. Default: no lease, also if the key had one. */
+      readonly lease?: string
+    },
+  ): Promise<KvWritten>
   /** Writes the old value followed by `value`. */
   append(key: string, value: string | Uint8Array, options?: CallOptions): Promise<KvWritten>
   /** `deleted` is 0 if there was no such key. */
@@ -43,7 +50,10 @@ export interface Client extends Disposing {
    */
   deleteIf(
     key: string,
-    options: CallOptions & { readonly revision: number },
+    options: CallOptions & {
+      /** The `modRevision` that the key must have, as an earlier read has given it. */
+      readonly revision: number
+    },
   ): Promise<{ readonly _tag: 'Deleted'; readonly revision: number } | KvConflict>
   /**
    * Writes if the key's mod revision is `revision`; 0 means that the key must not exist. Otherwise answers the present
@@ -52,13 +62,22 @@ export interface Client extends Disposing {
   compareAndSet(
     key: string,
     value: string | Uint8Array,
-    options: CallOptions & { readonly revision: number },
+    options: CallOptions & {
+      /** The `modRevision` that the key must have. 0 means that the key must not exist. */
+      readonly revision: number
+    },
   ): Promise<{ readonly _tag: 'Written'; readonly revision: number } | KvConflict>
   /**
    * Reads a key. The answer includes every write that was acknowledged to any client before this call, unless a stale
    * one is asked for.
    */
-  get(key: string, options?: KvReadOptions & { readonly revision?: number }): Promise<KvItem | null>
+  get(
+    key: string,
+    options?: KvReadOptions & {
+      /** Reads the key as it was right after this revision. Default: the present one. */
+      readonly revision?: number
+    },
+  ): Promise<KvItem | null>
   /**
    * The keys with `prefix`, as many as the server gives in one answer. By default in the order of their bytes; the
    * options sort and select.
@@ -78,13 +97,24 @@ export interface Client extends Disposing {
    * one on. Fails with a `WatchError`, after `timeoutMs` without any server too; by default it tries for ever. Throws
    * `InvalidOption`.
    */
-  watch(prefix: string, options?: CallOptions & { readonly fromRevision?: number }): IterableObservable<KvChanges>
+  watch(
+    prefix: string,
+    options?: CallOptions & {
+      /** The first revision to emit, in the past or the future. Default: the next one. */
+      readonly fromRevision?: number
+    },
+  ): IterableObservable<KvChanges>
   /**
    * Holds a lease for as long as it is subscribed to. Emits it once. Fails with a `ClientError` if it cannot be
    * granted, or when it is lost. When you unsubscribe, the lease ends, and its keys are deleted. Throws
    * `InvalidOption`.
    */
-  lease(options: CallOptions & { readonly ttlMs: number }): Holding<HeldLease>
+  lease(
+    options: CallOptions & {
+      /** How long the lease outlives a client that is gone. The client renews it three times within this time. */
+      readonly ttlMs: number
+    },
+  ): Holding<HeldLease>
   /**
    * Waits until this client alone holds the lock, and emits it with its fencing token. Fails with a `ClientError` when
    * it is lost. When you unsubscribe, the next one gets it. Throws `InvalidOption`.

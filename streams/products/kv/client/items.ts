@@ -58,7 +58,10 @@ export interface KvChanges<Value = Uint8Array> {
 
 /** A change of one key, as a watch emits it. */
 export type KvEvent<Value = Uint8Array> =
-  { readonly _tag: 'Put'; readonly item: KvItem<Value> } | { readonly _tag: 'Delete'; readonly key: string }
+  /** The key was created or written. `item` has its new value. */
+  | { readonly _tag: 'Put'; readonly item: KvItem<Value> }
+  /** A command has deleted the key, or its lease has ended. */
+  | { readonly _tag: 'Delete'; readonly key: string }
 
 export const itemOf = (kv: KeyValue): KvItem => ({ ...kv, key: textOfKey(kv.key) })
 

@@ -15,6 +15,7 @@ import type { Transport } from '../transport.js'
  * createClient({ transport: httpTransport(), endpoints: ['http://127.0.0.1:7401'], timeoutMs: 5_000 })
  */
 export interface ClientOptions extends Partial<ClientTuning> {
+  /** Carries the requests to the servers: `httpTransport()` in Node, or `memoryTransport(servers)` in a test. */
   readonly transport: Transport
   /** The addresses of servers, in the form that the transport expects. At least one. */
   readonly endpoints: ReadonlyArray<string>

@@ -25,7 +25,9 @@ export type ClientFailure =
  * const show = (outcome: Outcome) => (outcome._tag === 'Done' ? outcome.answer._tag : outcome.message)
  * client.execute({ _tag: 'Get', key: kv.key('a'), revision: null }).subscribe((outcome) => console.log(show(outcome))) // Got
  */
-export type Outcome<A = KvAnswer> = { readonly _tag: 'Done'; readonly answer: A } | ClientFailure
+export type Outcome<A = KvAnswer> =
+  /** The store has run the command. A comparison that has failed ends so too, and `answer` then says that. */
+  { readonly _tag: 'Done'; readonly answer: A } | ClientFailure
 
 /** The error that the promises of a client reject with: `reason` distinguishes "not done" from "unknown". */
 export class ClientError extends BrandedError {

@@ -92,21 +92,43 @@ export class UnreadableValue extends BrandedError {
  */
 export interface Values<A, Input = A> {
   /** Writes a value. */
-  put(key: string, value: Input, options?: CallOptions & { readonly lease?: string }): Promise<KvWritten>
+  put(
+    key: string,
+    value: Input,
+    options?: CallOptions & {
+      /** The id of a lease, whose end deletes the key. Default: no lease, also if the key had one. */
+      readonly lease?: string
+    },
+  ): Promise<KvWritten>
   /** Reads a value, now or as it was at a revision. Null: there is no such key. */
-  get(key: string, options?: KvReadOptions & { readonly revision?: number }): Promise<KvItem<A> | null>
+  get(
+    key: string,
+    options?: KvReadOptions & {
+      /** Reads the key as it was right after this revision. Default: the present one. */
+      readonly revision?: number
+    },
+  ): Promise<KvItem<A> | null>
   /** Writes a value if the key still has this mod revision; 0: if there is no such key. */
   compareAndSet(
     key: string,
     value: Input,
-    options: CallOptions & { readonly revision: number },
+    options: CallOptions & {
+      /** The `modRevision` that the key must have. 0 means that the key must not exist. */
+      readonly revision: number
+    },
   ): Promise<({ readonly _tag: 'Written' } & KvWritten) | KvConflict<A>>
   /** Reads a page of the keys that begin with `prefix`. */
   range(prefix: string, options?: KvReadOptions & Omit<RangeOptions, 'keysOnly'>): Promise<KvPage<A>>
   /** Reads all keys that begin with `prefix`, page by page. */
   scan(prefix: string, options?: CallOptions): IterableObservable<KvItem<A>>
   /** Emits all changes of keys that begin with `prefix`. */
-  watch(prefix: string, options?: CallOptions & { readonly fromRevision?: number }): IterableObservable<KvChanges<A>>
+  watch(
+    prefix: string,
+    options?: CallOptions & {
+      /** The first revision to emit, in the past or the future. Default: the next one. */
+      readonly fromRevision?: number
+    },
+  ): IterableObservable<KvChanges<A>>
 }
 
 /**

@@ -54,7 +54,9 @@ import { listenHost } from '../../../base/net/interfaces.js'
  * })
  */
 export interface EtcdListening extends Disposing {
+  /** The address at which it listens. */
   readonly host: string
+  /** The port at which it listens. If the option `port` was 0, the system has chosen this one. */
   readonly port: number
   /**
    * Accepts no more connections, ends watches, answers the requests in flight, and completes. Clients that have not

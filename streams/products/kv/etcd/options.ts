@@ -19,6 +19,7 @@ import { warn } from '../../../base/warn.js'
  * kvEtcd(options).subscribe()
  */
 export interface KvEtcdOptions extends Partial<KvEtcdTuning> {
+  /** The server that answers the requests, from `createKvServer`. */
   readonly server: KvServer
   /** Port 0 takes any free port. */
   readonly port: number
@@ -107,6 +108,7 @@ export interface KvEtcdTuning extends Partial<ClientPortTuning> {
   readonly whyNotReady?: () => string | null
   /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (warning: string) => void
+  /** The clock for its timers. Default: real time. */
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1), for the ids of leases. Default `Math.random`. */
   readonly random: () => number

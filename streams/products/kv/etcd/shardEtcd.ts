@@ -11,6 +11,7 @@ import { etcdChecks, type KvEtcdOptions } from './options.js'
 
 /** The options of `shardEtcd`: those of `kvEtcd`, and the shard. */
 export interface ShardEtcdOptions extends Omit<KvEtcdOptions, 'server'> {
+  /** This machine's part of the sharded store, from `createShardedServer`. */
   readonly groups: ShardedServer
   /** The boundary that the shard has. The empty text is group 0. */
   readonly prefix: string

@@ -48,7 +48,9 @@ import { stall$ } from '../../../replica/recorder/eventLoop.js'
  * })
  */
 export interface KvListening extends Disposing {
+  /** The address at which it listens. */
   readonly host: string
+  /** The port at which it listens. If the option `port` was 0, the system has chosen this one. */
   readonly port: number
   /** `http://host:port`, with TLS `https://host:port`. */
   readonly url: string

@@ -19,6 +19,7 @@ import { warn } from '../../../base/warn.js'
  * kvHttp(options).subscribe()
  */
 export interface KvHttpOptions extends Partial<KvHttpTuning> {
+  /** The server that answers the requests, from `createKvServer`. */
   readonly server: KvServer
   /** Port 0 takes any free port. */
   readonly port: number

@@ -34,8 +34,8 @@ export interface KvServerOptions extends Omit<
   'stateMachine' | 'stateMachineVersion' | 'snapshots' | 'codec' | 'forwardProposals' | 'answer'
 > {
   /**
-   * Limits that differ from the defaults. They must be the same on every server of the cluster. They count until the
-   * log has set limits.
+   * The limits that you want to change. They must be the same on every server of the cluster, and count until the log
+   * has set limits. Default: the value that `KvLimits` gives for each.
    */
   readonly limits?: Partial<KvLimits>
   /**
@@ -45,8 +45,8 @@ export interface KvServerOptions extends Omit<
    */
   readonly firstLimits?: Partial<KvLimits> | null
   /**
-   * The location of the store. By default it is in memory, and its snapshots are on the disk. `diskState` of
-   * `rxraft/node` keeps keys and history on the disk. Servers of one cluster may differ.
+   * The location of the store. `diskState` of `rxraft/node` keeps keys and history on the disk. Servers of one cluster
+   * may differ. Default: the store is in memory, and its snapshots are in the server's storage.
    */
   readonly state?: KvState
   /** How long a session or an idempotency key may be unused. Then it ends. Default 600,000: ten minutes. */

@@ -20,7 +20,9 @@ export type KvState = (options: KvStateOptions) => KvStateParts
 
 /** The options that a server passes to its `KvState`. */
 export interface KvStateOptions {
+  /** The server's option `limits`. They count until the log has set limits. */
   readonly limits: Partial<KvLimits>
+  /** The server's clock, which the state must use for its timers. */
   readonly scheduler: SchedulerLike
   /**
    * True if the snapshot of this store may be an image.
@@ -32,7 +34,9 @@ export interface KvStateOptions {
 
 /** The store as a state machine, for one server. `KvStateMachine` says what the parts mean. */
 export interface KvStateParts extends Pick<SnapshotOptions, 'take' | 'check'> {
+  /** Applies the committed commands to the store, and answers each. */
   readonly stateMachine: StateMachine<Uint8Array, KvResult> | DurableStateMachine<Uint8Array, KvResult>
+  /** The store as this server has applied it. Reads and watches use it. */
   readonly store$: BehaviorSubject<KvStore>
   /** True while a snapshot of the leader replaces the store. */
   readonly isRestoring: () => boolean

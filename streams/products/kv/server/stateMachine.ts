@@ -21,7 +21,10 @@ import { inPieces, snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapsh
 
 /** The options of `kvStateMachine`. */
 export interface KvStateMachineOptions {
-  /** Limits that differ from the defaults. They must be the same on every server of the cluster. */
+  /**
+   * The limits that you want to change. They must be the same on every server of the cluster. Default: the value
+   * that `KvLimits` gives for each.
+   */
   readonly limits?: Partial<KvLimits>
   /** The clock for its timers. Default: real time. */
   readonly scheduler?: SchedulerLike

@@ -28,6 +28,7 @@ export interface Changes {
  * paused$.next(true) // it reads on after paused$.next(false)
  */
 export interface WatchOptions {
+  /** The keys whose changes it emits, such as `kv.withPrefix(kv.key('users/'))`. */
   readonly range: KeyRange
   /** The first revision to emit, in the past or the future. Default: the next one. */
   readonly fromRevision?: Revision

@@ -18,6 +18,7 @@ import { serverAdvice } from '../../../server/optionNames.js'
  * const optionsOf = (host: Host): ShardedServerOptions => ({ host, machines, copies: 3, lostAfterMs: 1_800_000, sessionTtlMs: 60_000 })
  */
 export interface ShardedServerOptions extends Omit<KvServerOptions, 'id' | 'network' | 'storage'> {
+  /** The result of `createHost`, which gives each group on this machine its network and its storage. */
   readonly host: Host
   /**
    * The machines with which the store begins, the same on each of them; `[]` on a machine that joins later. They are

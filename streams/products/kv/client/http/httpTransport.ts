@@ -23,8 +23,9 @@ import { partsPath } from './watchReader.js'
  */
 export interface HttpTransportOptions {
   /**
-   * For endpoints `https://host:port`: the authorities that signed the certificates of the servers (`ca`, default:
-   * those that the system believes), and this client's own certificate, if the servers ask for one (`cert`, `key`).
+   * The certificates for endpoints `https://host:port`. `ca` has the authorities that signed the servers' certificates.
+   * `cert` and `key` identify this client, if the servers ask for that. Default: the authorities that the system
+   * trusts, and no certificate of the client.
    */
   readonly tls?: Partial<Credentials>
   /** The token of this client's user, if the servers have users. Default null. */

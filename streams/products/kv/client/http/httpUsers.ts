@@ -29,7 +29,10 @@ import { jsonIn } from '../../json/txn.js'
 export interface HttpUsersOptions {
   /** The servers: `http://host:port` or `https://host:port`. They are asked in this order. */
   readonly endpoints: ReadonlyArray<string>
-  /** As with `httpTransport`. */
+  /**
+   * The certificates for `https` endpoints, as with `httpTransport`. Default: the authorities that the system trusts,
+   * and no certificate of the client.
+   */
   readonly tls?: Partial<Credentials>
   /** The token of the user who asks. Default null. */
   readonly token?: string | null
