@@ -8,9 +8,9 @@ import { writeFiles } from '../storage/directoryText.js'
 import { freePortBase, killAll, type Ran, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
-/* The steps in docs/upgrade.md, "The first build of 0.1.0", on the data directories of such a cluster. */
+/* The steps in CHANGELOG.md, "The first build of 0.1.0", on the data directories of such a cluster. */
 
-const [, section = ''] = /### The first build of 0\.1\.0\n([\s\S]*)/.exec(readFileSync('docs/upgrade.md', 'utf8')) ?? []
+const [, section = ''] = /### The first build of 0\.1\.0\n([\s\S]*)/.exec(readFileSync('CHANGELOG.md', 'utf8')) ?? []
 /** The commands of the page, in their order. */
 const [copy = '', serveAll = '', status = '', serveOthers = ''] = [...section.matchAll(/^ *((?:cp|rxraft) .*)$/gm)].map(([, line]) => line!)
 
