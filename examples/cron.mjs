@@ -13,6 +13,7 @@ cron.setRunCoordinator({
     return store.claimTick(name, new Date(time), { signal: AbortSignal.timeout(ttlMs) })
   },
 })
+// Give each task a `name`, by which the replicas recognize each other's claims.
 cron.schedule('* * * * * *', ({ date }) => console.log(`${id} runs ${date.toISOString()}`), {
   name: 'report',
   distributed: true,

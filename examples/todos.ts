@@ -26,21 +26,15 @@ const todos = slice({
   }),
 })
 
-const cluster = ['n1', 'n2', 'n3']
-const network = memoryNetwork()
-const stores = cluster.map((id) =>
-  createStore({
-    id,
-    network: network.join(id),
-    storage: memoryStorage(cluster),
-    slices: { todos },
-  }),
-)
-for (const store of stores) store.start()
+await using store = createStore({
+  id: 'n1',
+  network: memoryNetwork().join('n1'),
+  storage: memoryStorage(['n1']),
+  slices: { todos },
+})
+store.start()
 
-const [store] = stores // any of them
-const open$ = store?.select((state) => state.todos.filter(({ done }) => !done))
-open$?.subscribe((open) => console.log(open.map(({ text }) => text)))
-await store?.dispatch(todos.added('write')).result() // committed, and applied here
-await store?.dispatch(todos.toggled(store.getState().todos[0]!.id)).result()
-for (const server of stores) server.close() // the lists were: [], ['write'], []
+const open$ = store.select((state) => state.todos.filter(({ done }) => !done))
+open$.subscribe((open) => console.log(open.map(({ text }) => text))) // [], ['write'], []
+await store.dispatch(todos.added('write')) // committed, and applied here
+await store.dispatch(todos.toggled(store.getState().todos[0]!.id))

@@ -17,7 +17,11 @@ export interface Rows<Row> extends Iterable<[key: string, row: Row]> {
   toJSON(): Record<string, Row>
 }
 
-/** The rows that `by` or `range` has found. They are read when they are asked for. */
+/**
+ * The rows that `by` or `range` has found. They are read when they are asked for. A selection keeps its whole table in
+ * memory, so copy rows that you keep for long with `[...selection]`. `select` emits a selection only when its rows
+ * change, but one of more than 4,096 rows may emit without a change.
+ */
 export interface Selection<Row> extends Rows<Row> {
   /** The cursor to pass as `after` for the following rows. It is null if `limit` has left no row out. */
   readonly next: string | null
@@ -29,10 +33,11 @@ export interface PageOptions {
   readonly limit?: number | undefined
   /**
    * Continues after the rows of an earlier selection: pass its `next`. The search must be the same. The cursor stays
-   * valid when rows change.
+   * valid when rows change. Pass it through `encodeURIComponent` for a URL. Default: the search begins with its first
+   * row.
    */
   readonly after?: string | null | undefined
-  /** True: the last row comes first. */
+  /** True: the last row comes first. Default false. */
   readonly reverse?: boolean | undefined
 }
 
@@ -64,11 +69,29 @@ export interface TableReads<Row, Indexes> extends Rows<Row> {
   range<Name extends keyof Indexes & string>(index: Name, options?: RangeOptions<Indexes[Name]>): Selection<Row>
 }
 
-/** An immutable collection of rows in the order of their keys, with indexes. `table` makes one. */
+/**
+ * An immutable collection of rows in the order of their keys, with indexes. `table` makes one. Any string is a key. A
+ * row, a payload or an answer cannot hold a table.
+ *
+ * `JSON.stringify` shows a table as a record. `structuredClone` gives `{ rows }`, and `tableFrom(copy.rows)` makes a
+ * table again. While you hold an unchanged row, the table returns the same object for it, so `===` and React's `memo`
+ * work. That holds for the first 50,000 rows of one iteration.
+ */
 export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> {
-  /** The same table with an index of this field. A field that is an array counts for each of its items. */
+  /**
+   * The same table with an index of this top-level field. The index leaves out a row whose field is not a string, a
+   * number, a boolean or an array of these. An array has one entry for each item, so a range may contain its row
+   * several times. Values sort in this order: false, true, numbers, strings.
+   *
+   * A row may have 10,000 entries in an index, and together they may be 64 times as large as the row. A command beyond
+   * that ends as `Threw`. If a new index finds an older row beyond these limits, each search in it throws an error with
+   * that row's key, until you shorten or delete the row.
+   */
   index<Field extends IndexedField<Row>>(field: Field): Table<Row, Indexes & Record<Field, ValueAt<Row, Field>>>
-  /** The same table with an index of several fields. A field after the first that has no value counts as null. */
+  /**
+   * The same table with an index of several fields. A field after the first that has no value counts as null. A row may
+   * have an array in only one of the fields, or its command ends as `Threw`.
+   */
   index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
     name: Name,
     fields: Fields,
@@ -77,7 +100,10 @@ export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> 
   readonly '~table': { readonly row: Row; readonly indexes: Indexes }
 }
 
-/** A table in a reducer. Its rows are drafts of immer. */
+/**
+ * A table in a reducer. Its rows are drafts of immer. Use its methods, because `draft[id] = row` and
+ * `Object.keys(draft)` throw. A reducer cannot add or remove a table, so do that in `initial` or in a migration.
+ */
 export interface TableDraft<Row, Indexes = unknown> extends TableReads<Draft<Row>, Indexes> {
   /** Adds a row, or replaces the one with this key. */
   set(key: string, row: Row | Draft<Row>): void

@@ -11,8 +11,8 @@ const summing = `
   let sum = 0
   parentPort.on('message', (row) => (row === null ? parentPort.postMessage(sum) : (sum += row.cents)))`
 
-it('the long report of the guide sends 100,000 rows to a worker, in 200 turns', async () => {
-  const [, code] = /export const report = (.*?)```/s.exec(readFileSync('docs/jobs.md', 'utf8'))!
+it('the long report of the recipes sends 100,000 rows to a worker, in 200 turns', async () => {
+  const [, code] = /export const report = (.*?^})/ms.exec(readFileSync('examples/store/report.mjs', 'utf8'))!
   let turns = 0
   const nextTurn = () => setImmediate(turns++)
   const report = compileFunction(`return ${code}`, ['once', 'setImmediate']).call(null, once, nextTurn) as (...args: unknown[]) => unknown

@@ -10,10 +10,10 @@ it.each([
   ['online.ts', /^Online: nobody\nOnline: ann\nOnline: nobody\n$/, /^$/],
   ['machine.mjs', /^open\nclosed\nlocked\n$/, /^$/],
 ])(
-  'the recipe %s is on its page, and runs',
+  'the recipe %s is named on its page, and runs',
   async (name, printed, warned) => {
     const path = `examples/due/${name}`
-    expect(readFileSync('docs/store-recipes.md', 'utf8')).toContain(readFileSync(path, 'utf8'))
+    expect(readFileSync('docs/recipes.md', 'utf8')).toContain(`\`${path}\``)
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [path], { timeout: 50_000 })
     expect(stdout).toMatch(printed)
     expect(stderr).toMatch(warned)

@@ -1,28 +1,33 @@
-import { afterAll, afterEach, beforeAll, expect, it, jest } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from '@jest/globals'
+import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { DatabaseSync } from 'node:sqlite'
+import { promisify } from 'node:util'
 import { AwsClient } from 'aws4fetch'
 import { filter, firstValueFrom, interval, lastValueFrom } from 'rxjs'
 import { type ArchiveOptions, directorySink, listHistories, openStore } from 'rxraft/node'
 import type { Store } from 'rxraft/store'
 import { credentials, serveBucket } from './bucket.js'
 import { killAll } from './processes.js'
-import { encrypted, restore } from './recipes/encrypted.js'
-import { exportToSql } from './recipes/exportToSql.js'
-import { openCopy, outbox } from './recipes/laptop.js'
-import { issues, search } from './recipes/search.js'
-import { files, uploads } from './recipes/uploads.js'
+import { encrypted, restore } from '../../examples/store/encrypted.js'
+import { exportToSql } from '../../examples/store/exportToSql.js'
+import { openCopy, outbox } from '../../examples/store/laptop.js'
+import { issues, search } from '../../examples/store/search.js'
+import { files, uploads } from '../../examples/store/uploads.js'
 
-/* The recipes of docs/store-recipes.md. Three of them read what one store, `production`, has left. */
+/* The recipes of docs/recipes.md. Three of them read what one store, `production`, has left. */
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-recipes-'))
 const at = (name: string): string => join(root, name)
 const plainSink = directorySink(at('archive'), { reserveBytes: 0 })
-const sink = encrypted(plainSink, randomBytes(32))
+const key = randomBytes(32)
+const sink = encrypted(plainSink, key)
 const opened: Pick<Store<unknown>, 'close'>[] = []
 let history: string
 
@@ -53,8 +58,8 @@ afterAll(async () => {
   rmSync(root, { recursive: true })
 })
 
-it.each(readdirSync('test/e2e/recipes'))('the manual shows %s as it is tested', (name) => {
-  expect(readFileSync('docs/store-recipes.md', 'utf8').includes(readFileSync(`test/e2e/recipes/${name}`, 'utf8'))).toBe(true)
+it.each(readdirSync('examples/store'))('the manual names %s', (name) => {
+  expect(readFileSync('docs/recipes.md', 'utf8')).toContain(`\`examples/store/${name}\``)
 })
 
 it('an export to SQL has the rows of the archive, and replaces the previous export', async () => {
@@ -111,4 +116,51 @@ it('an upload stays if its owner confirms it in time, and leaves the bucket othe
   expect(await firstValueFrom(cleanUp$)).toMatchObject({ _tag: 'Done', id: left.id })
   expect([...store.getState().files]).toEqual([[kept.id, { owner: 'ann', removeAt: null }]])
   expect(readdirSync(bucket.files)).toEqual([kept.id])
+})
+
+describe('as a program', () => {
+  const printedBy = async (name: string, args: ReadonlyArray<string> = [], env = {}): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [`examples/store/${name}`, ...args], { env, timeout: 50_000 })).stdout
+
+  it('the search finds its row', async () => {
+    expect(await printedBy('search.ts')).toBe("[ { id: 'i1', title: 'Café closed' } ]\n")
+  }, 60_000)
+
+  it('the report adds up its rows', async () => {
+    expect(await printedBy('report.mjs')).toBe('20000 cents\n')
+  }, 60_000)
+
+  it('the export reads a folder', async () => {
+    const decrypted = directorySink(at('decrypted'), { reserveBytes: 0 })
+    for (const { name } of await sink.list('', '')) await decrypted.put(name, await sink.get(name))
+    await printedBy('exportToSql.ts', [at('decrypted'), history, at('program.db')])
+    using db = new DatabaseSync(at('program.db'))
+    expect(db.prepare('SELECT id FROM issues').all()).toEqual([{ id: 'i1' }])
+  }, 60_000)
+
+  it('the encrypted archive is restored from its latest history', async () => {
+    await printedBy('encrypted.ts', [at('archive'), 'n1', at('latest')], { ARCHIVE_KEY: key.toString('hex') })
+    expect(await (await open('latest')).read((state) => state.issues.has('i1'))).toBe(true)
+  }, 60_000)
+
+  it('the upload puts a file into the bucket', async () => {
+    const bucket = await serveBucket(mkdtempSync(at('bucket-')))
+    await writeFile(at('photo'), 'abc')
+    const env = { AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey }
+    const id = await printedBy('uploads.ts', [bucket.url, at('photo')], env)
+    expect(readFileSync(join(bucket.files, id.trim()), 'utf8')).toBe('abc')
+  }, 60_000)
+
+  it('the copy on a laptop sends no mail', async () => {
+    const args = ['examples/store/laptop.ts', at('production.backup'), at('copy')]
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'ignore'], timeout: 50_000 })
+    const closed = once(child, 'close')
+    const printed: string[] = []
+    for await (const line of createInterface(child.stdout)) {
+      printed.push(line)
+      if (line.startsWith('No mail')) child.kill()
+    }
+    await closed
+    expect(printed).toContain('No mail was sent to ann@example.org.')
+  }, 60_000)
 })

@@ -84,6 +84,10 @@ export interface Store<S, Type extends string = string>
    * the whole state if the log no longer has the next command, or if a migration replaces the state. `for await` reads
    * at its own pace, without a buffer. The stream completes only when the server is closed or killed, and its error is
    * a `ChangesError`. Without `fromNow`, the call throws `InvalidOption` if `after` is not a position.
+   *
+   * The path of a patch begins with the name of its slice, and a row's path is `[slice, field, key, …]`. Apply patches
+   * with `applyPatches` of `rxraft/store`, because immer's own function does not know tables. A reader that is behind
+   * holds a second copy of the state until it catches up.
    */
   changes(options?: ChangesOptions): IterableObservable<TimedChange<S>>
 }

@@ -58,8 +58,11 @@ export interface DevToolsConnection {
 export interface DevToolsExtension {
   /** Opens a connection for one store. */
   connect(options: {
+    /** The title of the store in the extension. */
     readonly name: string
+    /** The number of commands that the extension keeps. */
     readonly maxAge: number
+    /** The controls of the extension, each of which is switched on or off. */
     readonly features: Readonly<Record<string, boolean>>
   }): DevToolsConnection
 }

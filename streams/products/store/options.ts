@@ -47,12 +47,13 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly version?: number
   /**
    * `migrations[n]` converts the state of the previous version to version `n`. Every server runs it at the same index
-   * of the log.
+   * of the log. For a version that changes no data, write `(state) => state`. Default: none.
    */
   readonly migrations?: Readonly<Record<number, Migration>>
   /**
    * `commandMigrations[n]` converts a command of the previous version, as an old page sends it, to version `n`. Without
-   * it, such a command is refused.
+   * it, such a command is refused. `mayDispatch` gets the converted command, because a page can claim any version.
+   * Default: none.
    */
   readonly commandMigrations?: Readonly<Record<number, CommandMigration>>
   /** With `'manual'`, a new version waits for `activate()`, and you can roll back until then. Default `'automatic'`. */
@@ -62,22 +63,32 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * which the heap has no room. Default 250,000, of which `optimistic$` shows the first 1,000.
    */
   readonly maxPending?: number
-  /** How long `close()` and a hand-over wait for the runs of `due` and of schedules. Default 5,000. */
+  /**
+   * How long `close()` and a hand-over wait for the runs of `due` and of schedules, and for their commands. The runs
+   * that are left then end as `CutOff`. Default 5,000.
+   */
   readonly drainMs?: number
   /** The most changes that `history$` keeps. It keeps fewer if they are large. Default 100. */
   readonly maxHistory?: number
-  /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
+  /**
+   * How long a session may go without a command before it ends. A session keeps answers, so that a retry applies once.
+   * The oldest session ends sooner if all answers together exceed an eighth of `maxStateBytes`, from 4 to 64 MiB.
+   * Default 600,000: ten minutes.
+   */
   readonly sessionTtlMs?: number
   /**
    * How long the store keeps the answers and reasons of commands for a page that returns late. A deleted value leaves
    * the replicas' disks after this time plus about a tenth (docs/erasure.md). At least 1,000. Default: three weeks.
    */
   readonly forgetAfterMs?: number
-  /** The limits for the option `idempotencyKey` of `dispatch`. The leader's limits apply. */
+  /**
+   * The limits for the option `idempotencyKey` of `dispatch`. The leader's limits apply. Default: a day, and an eighth
+   * of `maxStateBytes`.
+   */
   readonly idempotencyKeys?: {
     /**
-     * The time for which each key is remembered. By default a key stays for a day. If the table fills, the oldest keys
-     * then go first, but none within ten minutes.
+     * The time for which each key is remembered, at least 1,000. If you set it, no key goes earlier. Default: a day,
+     * but the oldest keys leave a full table after ten minutes.
      */
     readonly keepMs?: number | undefined
     /**
@@ -103,7 +114,10 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * it at a few milliseconds. At most 1,000. Default 0, and 2 in `openStore`.
    */
   readonly lingerMs?: number
-  /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */
+  /**
+   * Gets warnings, such as for a slow reducer or a state that is nearly full. Default: the console, or the `log` of
+   * `openStore`.
+   */
   readonly onTrouble?: (warning: string) => void
   /** @internal Gets the reports of an activation. Default: `onTrouble` gets those that are warnings. */
   readonly onEvent?: (event: ReplicaEvent) => void
@@ -114,8 +128,9 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   /** @internal Counts and times the reducers, queries and jobs. */
   readonly codeMonitor?: CodeMonitor
   /**
-   * The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. One
-   * is also taken when the log would take some seconds to replay.
+   * The growth of the log after which a snapshot replaces it. A batch of commands counts as one entry. The store also
+   * takes a snapshot when the log would take some seconds to replay, and to erase deleted values. Default: 100,000
+   * entries or 64 MiB of commands.
    */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
 }

@@ -39,11 +39,13 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
   readonly codec: t.Type<A, unknown>
   /** Validates and converts the payload before the command is sent to the leader. Its output is replicated. */
   readonly schema?: StandardSchema
+  /** The function that changes the draft, or returns the next state or a reply. */
   readonly recipe: Recipe<D, A, R>
   /**
    * Computes the payload from the arguments, when the command is created. If it is null, the argument is the payload.
    */
   readonly prepare: ((...args: Args) => A) | null
+  /** The first version of the store in which the reducer runs. */
   readonly since: number
   /** True if no page may dispatch it. */
   readonly internal?: boolean
@@ -56,14 +58,14 @@ export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
 export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
   /**
    * Computes the payload from the arguments, once, when the command is created. Draw random ids here, because a reducer
-   * may run several times.
+   * may run several times. Default: the only argument is the payload.
    */
   readonly prepare?: (...args: Args) => A
   /** Until this version of the store is active, the reducer's commands end as `NotInForce`. Default 1. */
   readonly since?: number
   /**
    * If true, pages cannot dispatch this command, whatever `mayDispatch` says. Use it for webhooks, backfills and due
-   * work.
+   * work. Default false.
    */
   readonly internal?: boolean
 }
@@ -119,7 +121,9 @@ export function reducer<A, D, R extends Returned<NoInfer<D>>, Args extends Reado
 ): Reducer<D, A, Args, R>
 /**
  * Defines a reducer whose payload is validated by a Standard Schema, such as one from zod. The schema runs on the
- * server that receives the command, and the reducer gets its output.
+ * server that receives the command, and the reducer gets its output. The schema must be synchronous. Only its output is
+ * replicated, so its defaults and transforms may use the clock. The leader runs its own schema again to add missing
+ * defaults, so keep side effects out of a schema.
  */
 export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> = void, Args extends ReadonlyArray<unknown> = ArgsOf<Input>>(
   schema: StandardSchema<Input, Output>,

@@ -26,7 +26,11 @@ import { forReaders } from '../../../values/forReaders.js'
 /**
  * Converts the state of the previous version. That state is frozen, so return a new one. The function blocks the event
  * loop, so convert tables with `tableFrom`, `mapRows` and `filterRows`, which the store executes afterwards in short
- * steps.
+ * steps. New slices, fields and tables that it leaves out get their initial values. A change of an indexed field takes
+ * longer, because the store rebuilds that index while commands wait.
+ *
+ * Each member tries the migration before the activation. That trial fails if the migration throws, is not pure, grows
+ * the state beyond `maxStateBytes`, or leaves out a slice or field that your code still has.
  *
  * @example
  * const migrations: Record<number, Migration> = { 2: (state) => ({ ...state, counter: Number(state['counter']) * 100 }) }

@@ -11,7 +11,7 @@ import { isWritable, supports } from '../../../values/formats.js'
 
 /** How far the activation of a version is. */
 export type Stage =
-  /** These members have older code, or do not answer. */
+  /** These members have older code, or have been silent for ten seconds. */
   | { readonly _tag: 'Waiting'; readonly version: number; readonly members: ReadonlyArray<string> }
   /** Every member has the code, and the activation is manual. */
   | { readonly _tag: 'Ready'; readonly version: number }

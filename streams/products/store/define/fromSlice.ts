@@ -25,7 +25,12 @@ export interface ReduxSlice<S, Actions> {
   readonly name: string
   /** The state before the first action. */
   readonly getInitialState: () => S
+  /** The reducers, by name. Each gets only `{ type, payload }` as its action. */
   readonly caseReducers: object
+  /**
+   * The functions that make the actions. A `prepare` may not return `meta` or `error`, because only the payload is
+   * replicated.
+   */
   readonly actions: Actions
   /** The whole reducer, which a store only asks whether the slice has `extraReducers`. */
   readonly reducer?: (state: never, action: never) => unknown
@@ -34,7 +39,8 @@ export interface ReduxSlice<S, Actions> {
 /** The options of `fromSlice`. */
 export interface FromSliceOptions {
   /**
-   * The Standard Schemas or io-ts codecs of payloads, by the names of their reducers. Other payloads may be any JSON.
+   * The Standard Schemas or io-ts codecs of payloads, by the names of their reducers. A reducer without one takes any
+   * JSON. Default: none.
    */
   readonly codecs?: Readonly<Record<string, t.Mixed | StandardSchema>>
 }

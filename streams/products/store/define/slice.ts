@@ -67,6 +67,10 @@ export interface SliceOptions<S, R, Name extends string = string> {
    * fields.
    */
   readonly initial: S
+  /**
+   * A function that gets `reducer` and returns the reducers by name, or a plain object of reducers. The slice has a
+   * function of each name, which makes the command.
+   */
   readonly reducers: R
 }
 

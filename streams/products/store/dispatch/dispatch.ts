@@ -15,12 +15,18 @@ import { type Stopped, stoppedSentence } from '../../../sinks/stopped.js'
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may still be applied.
  */
-export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | Declined<E> | { readonly _tag: 'Indeterminate' }
+export type DispatchEvent<V = unknown, E = unknown> =
+  | Reduced<V>
+  | Declined<E>
+  /** The outcome is unknown, and the command may still be applied. */
+  | { readonly _tag: 'Indeterminate' }
 
 /** How a command has ended, with its refusals. */
 export type DispatchEnding<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
 
-/** `answer` is the value that the reducer gave to `answer(…)`, or undefined. */
+/**
+ * The command is committed and applied here. `answer` is the value that the reducer gave to `answer(…)`, or undefined.
+ */
 type Reduced<V> = {
   readonly _tag: 'Reduced'
   readonly index: number
@@ -28,6 +34,7 @@ type Reduced<V> = {
   readonly isExpired?: boolean
 } & (undefined extends V ? { readonly answer?: V } : { readonly answer: V })
 
+/** The command is committed, and its reducer returned `decline(reason)`. The state is as it was. */
 type Declined<E> = [E] extends [never]
   ? never
   : {
@@ -43,19 +50,26 @@ export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
 
 /** The options of `dispatch` at a server. A page has only `signal`. */
 export interface DispatchOptions extends WaitOptions {
-  /** The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. */
+  /**
+   * The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. It has at most 256
+   * characters. Default: no user, so the reducer gets null.
+   */
   readonly user?: string | undefined
   /**
    * The version that the command was made for. If a later version is active, `commandMigrations` converts the command,
-   * or it is `Refused`. By default a command runs unchanged under any version.
+   * or it is `Refused`. Default: the command runs unchanged under any version.
    */
   readonly version?: number | undefined
   /**
-   * The command applies at most once for this key and this `user`, and a repeat at any server ends as the first call
-   * did. Its length is 1 to 255. `optimistic$` does not show such a command, because it may be a repeat.
+   * While the store remembers this key, the command applies at most once for it and this `user`. A repeat at any server
+   * ends as the first call did. The key has 1 to 255 characters. `optimistic$` does not show such a command, because it
+   * may be a repeat. Default: no key, so each call is a new command.
    */
   readonly idempotencyKey?: string | undefined
-  /** The text that a repeat must have too, such as the client's request. It is compared in place of the command. */
+  /**
+   * The text that a repeat must have too, such as the client's request. It is compared in place of the command.
+   * Default: a repeat must have an equal command.
+   */
   readonly fingerprint?: string | undefined
 }
 
@@ -63,9 +77,11 @@ export interface DispatchOptions extends WaitOptions {
  * Why a command did not succeed. It has changed nothing, except that an `Indeterminate` command may have been applied.
  */
 export type DispatchFailure<E = unknown> =
+  /** It is committed, and its reducer returned `decline(reason)`. The state is as it was. */
   | Declined<E>
   /** It is committed, and its reducer threw. The state is as it was. */
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
+  /** The command exceeds `limit`: too many commands are pending, it is too large, or it would grow a full state. */
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
   /**
    * The reducer came with version `since`, and that is not active yet: see `activation()`. With a `message`: the code
@@ -81,6 +97,7 @@ export type DispatchFailure<E = unknown> =
   | { readonly _tag: 'NotLeader'; readonly leader?: undefined }
   /** Another command with this idempotency key has run, or the table of keys is full. */
   | { readonly _tag: 'DifferentCommand' | 'TooManyKeys' }
+  /** Its session was lost, this server or page stopped, or its signal was aborted. It may still be applied. */
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted

@@ -49,7 +49,11 @@ import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } fro
 import { warnIfUnheld } from './unheld.js'
 import type { CodeMonitor, WatchRun } from '../codeMonitor.js'
 
-/** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
+/**
+ * Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls, because a job does not run
+ * while the leader has not subscribed to it. A job takes one subscriber on each store, so pipe it through `share()` if
+ * you need more.
+ */
 export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
    * Runs `work` while this replica leads, and emits its values. Nothing runs until you subscribe. Before the replica
@@ -65,19 +69,27 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
    * Runs `work` on the leader at planned times, each of which is claimed once in the log. Nothing runs until you
    * subscribe. A command that gets the `signal` of a run commits only in the term of that run, and any other may reach
    * the next leader. Throws `InvalidOption`.
+   *
+   * A run lasts until its stream or promise ends. A returned call counts as its promise, so the run fails if that
+   * command is refused, declined or `Indeterminate`. A name has at most 128 characters, and a store takes 1,000 names
+   * in its whole life.
    */
   schedule(name: string, options: ScheduleOptions, work: (tick: Tick) => Work<unknown>): Observable<ScheduleEvent>
   /**
    * A singleton that runs `work` for each row of a table whose time has come, and dispatches the command that it
    * returns (cold). A command that is returned at once runs only if the row is still due. Work runs at least once, so
    * give its `key` to the system that it calls (docs/due.md). Throws `InvalidOption`.
+   *
+   * A row has one run at a time, which never starts early by the leader's clock. A migration, or a command that changes
+   * many thousand timestamps, restarts the job as a failover does.
    */
   due<Row, Indexes>(name: string, options: DueOptions<S, Row, Indexes, Type>): Observable<DueEvent>
   /**
    * Lets a scheduler that runs on every replica, such as node-cron, run each tick once. It resolves with true only on
    * the replica that claims this time first, and only if no later time was claimed. It waits for a leader. A replica
    * whose clock is wrong, or that is outvoted, claims nothing. `at` is a `Date`, an `Instant`, or milliseconds since
-   * 1970. Rejects with a `DispatchError`.
+   * 1970. Rejects with a `DispatchError`. It is `Overloaded` if 1,000 claims wait for a leader, or `maxPending` if that
+   * is less.
    */
   claimTick(
     name: string,

@@ -41,11 +41,18 @@ import { withTimeout } from './timeout.js'
 
 /** The options of `schedule`. Give either `everyMs` or `next`. Times are milliseconds since 1970. */
 export interface ScheduleOptions extends JobOptions {
-  /** The work runs at each multiple of this interval since 1970, so 3,600,000 means every full hour of UTC. */
+  /**
+   * The work runs at each multiple of this interval since 1970, so 3,600,000 means every full hour of UTC. Default:
+   * none, so give `next`.
+   */
   readonly everyMs?: number
   /**
    * Returns the first planned time after the given time, for example from a cron expression, or null if there is none.
-   * It may also return a `Date`, an `Instant` or a `ZonedDateTime`.
+   * It may also return a `Date`, an `Instant` or a `ZonedDateTime`. Default: none, so give `everyMs`.
+   *
+   * If it reads the state or has a random part, the leader follows its answer within ten seconds, and may then run
+   * ticks that lie before the change. To let a time from the state count only from its change on, subscribe to a new
+   * schedule with `switchMap`.
    */
   readonly next?: (afterMs: number) => Time | null
   /**
@@ -54,10 +61,15 @@ export interface ScheduleOptions extends JobOptions {
    */
   readonly missed?: 'last' | 'all' | 'skip'
   /**
-   * With `atMostOnce`, the default, a run is lost if its replica dies. With `atLeastOnce`, the next leader repeats it.
+   * With `atMostOnce`, a run is lost if its replica dies. With `atLeastOnce`, the next leader repeats it. Default
+   * `atMostOnce`.
    */
   readonly runs?: 'atMostOnce' | 'atLeastOnce'
-  /** A run that takes longer ends as `Failed`, and its signal is aborted. Default: a run may take any time. */
+  /**
+   * A run that takes longer ends as `Failed`, and its signal is aborted. Work that ignores the signal may overlap with
+   * the next run. Default: a run may take any time, and the leader warns when it has outlasted both an hour and its
+   * next tick.
+   */
   readonly timeoutMs?: number | undefined
 }
 
@@ -71,6 +83,7 @@ export interface Tick extends Holder {
 
 /** What has happened to a tick of a schedule. `Failed`, `CutOff` and `Ahead` are also logged. */
 export type ScheduleEvent =
+  /** The run for the tick `at` has ended without an error. */
   | { readonly _tag: 'Done'; readonly at: number }
   /** The run has ended, and is not repeated. */
   | { readonly _tag: 'Failed'; readonly at: number; readonly error: unknown }
@@ -81,7 +94,10 @@ export type ScheduleEvent =
    * is 0.
    */
   | { readonly _tag: 'Missed'; readonly at: number; readonly count: number; readonly after?: number }
-  /** A tick in the future is claimed, because a clock was wrong or was set back. Nothing runs until then. */
+  /**
+   * A tick in the future is claimed, because a clock was wrong or was set back. Nothing runs until then. Claims belong
+   * to the name, so rename the schedule to run it at once.
+   */
   | { readonly _tag: 'Ahead'; readonly at: number }
 
 const defaults: Required<Pick<ScheduleOptions, 'missed' | 'runs'>> = { missed: 'last', runs: 'atMostOnce' }

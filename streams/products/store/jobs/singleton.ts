@@ -31,7 +31,8 @@ import type { ProposeJob } from './log.js'
 export interface Holder {
   /**
    * A fencing token, which is higher than every earlier token of this job. Send it with each write to another system,
-   * and let that system refuse a lower token than it has seen.
+   * and let that system refuse a lower token than it has seen. It is at least the current time in milliseconds, so it
+   * needs 64 bits, and keeps rising after a restore.
    */
   readonly token: number
   /** It is aborted when this replica no longer holds the job. Pass it to each call that follows an `await`. */

@@ -32,12 +32,16 @@ export type Activation = Stage & { readonly message: string }
 export interface ActivationApi {
   /**
    * Returns the stage of the next version's activation, as far as this server knows. Null if no member has newer code.
+   *
+   * The activation does not wait for a learner that has been silent for ten seconds. Update that learner's code before
+   * it returns, or it stops. A replica that starts with newer code is not ready for a second, or for up to a minute
+   * during `Trying` and `Migrating`. Its jobs and reads wait for that time.
    */
   activation(): Activation | null
   /**
    * Activates a version, or retries its failed migration. The default is the version of this server's code. You can
    * call it on any server. Resolves with the active version once that is at least the requested one, or rejects with an
-   * `ActivationError`.
+   * `ActivationError`. An automatic activation is also retried when the failed member restarts.
    */
   activate(version?: number, options?: WaitOptions): Promise<number>
   /**
@@ -67,7 +71,12 @@ export class ActivationError extends BrandedError {
 
   constructor(
     /** The stage that holds the version up. `NotDeployed`: it is not the next version of the members. */
-    readonly reason: Stage | { readonly _tag: 'NotDeployed' } | Aborted | Stopped,
+    readonly reason:
+      | Stage
+      /** The version is not the next version of all members, so deploy it first. */
+      | { readonly _tag: 'NotDeployed' }
+      | Aborted
+      | Stopped,
     message: string,
     options?: { readonly cause?: unknown },
   ) {

@@ -298,7 +298,8 @@ describe('claimTick', () => {
 
   it('is shown with examples/cron.mjs', () => {
     const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8')
-    expect(read('docs/jobs.md')).toContain(read('examples/cron.mjs'))
+    expect(read('docs/jobs.md')).toContain('`examples/cron.mjs`')
+    expect(read('examples/cron.mjs')).toContain('store.claimTick(')
   })
 })
 

@@ -29,7 +29,7 @@ describe('a random reducer ends as on plain objects and a Map', () => {
   ])('%s', (_, ...statements) => expect(findDifference([[...statements, 'return answer(seen)']], inPureStore)).toBeNull())
 
   it('except for the differences that the manual lists', () => {
-    const [section] = /## Differences from plain JavaScript[^#]*/.exec(readFileSync('docs/store-reference.md', 'utf8'))!
+    const [section] = /## Differences from plain JavaScript[^#]*/.exec(readFileSync('docs/tables.md', 'utf8'))!
     expect(section.match(/(?<=^- \*\*).*(?=\*\*)/gm)).toEqual(differences)
   })
 })

@@ -12,9 +12,19 @@ import type { Holder, JobOptions, Work } from '../singleton.js'
 export interface DueOptions<S, Row, Indexes, Type extends string = string> extends JobOptions {
   /** Returns the table whose rows have the timestamps. */
   readonly rows: (state: S) => TableOf<Row, Indexes>
-  /** An index of that table. Its field has the time in milliseconds since 1970, a list of times, or null for never. */
+  /**
+   * The name of an index of one field. That field holds milliseconds since 1970, an array of such times, 0 for now, or
+   * null for never. A time above 0 and before 1973 ends as `Failed` without a run, because a time in seconds would be
+   * due at once.
+   */
   readonly at: { [Name in keyof Indexes & string]: [Extract<Indexes[Name], number>] extends [never] ? never : Name }[keyof Indexes & string]
-  /** Returns a command that clears or moves the time of the row, a promise of one, or a stream of commands. */
+  /**
+   * Returns a command that clears or moves the time of the row, a promise of one, or a stream of commands. In a stream,
+   * clear the time in the last command, because the row counts as done from then on.
+   *
+   * A returned command names no version, so no command migration converts it. To name one, await
+   * `store.dispatch(command, { version })` in the work, and return nothing.
+   */
   // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- work may dispatch by itself
   readonly work: (run: DueRun<Row>) => Command<Type> | Work<Command<Type> | void>
   /**
@@ -25,10 +35,13 @@ export interface DueOptions<S, Row, Indexes, Type extends string = string> exten
   readonly retryMs?: { readonly min: number; readonly max: number }
   /**
    * How long a row is paused after its work has crashed or blocked several leaders. The pause doubles from `min` to
-   * `max` with each further leader. Default: a minute to a day.
+   * `max` with each further leader. Give the row another time to end its pause early. Default: a minute to a day.
    */
   readonly pauseMs?: { readonly min: number; readonly max: number }
-  /** Work that takes longer fails, and its signal is aborted. Default 60,000. */
+  /**
+   * Work that takes longer fails, and its signal is aborted. Work that ignores the signal may overlap with its retry.
+   * Default 60,000.
+   */
   readonly timeoutMs?: number
 }
 
@@ -54,20 +67,28 @@ export interface DueRun<Row> extends DueTime, Holder {
 }
 
 /** The end of a run. All but `Done` are logged too. */
-export type DueEvent = DueTime &
-  (
-    | { readonly _tag: 'Done' }
-    /** The work has failed, or its command. That one is repeated after a pause, while the row has this time. */
-    | { readonly _tag: 'Failed'; readonly error: unknown; readonly attempt: number }
-    /** The work is done, and the row has the same time still. This holder does not run it again. */
-    | { readonly _tag: 'StillDue' }
-    /** This replica has lost the job during the run. The next holder repeats it. */
-    | { readonly _tag: 'CutOff' }
-    /** This many noted runs of the row were lost with their holders. It does not run for `forMs`. */
-    | { readonly _tag: 'Paused'; readonly lostRuns: number; readonly forMs: number }
-    /** The row was made anew with the same time during the run. Its commands are dropped, and the new row runs. */
-    | { readonly _tag: 'Remade' }
-  )
+export type DueEvent = DueTime & DueEnding
+
+/** How a run has ended. */
+type DueEnding =
+  /** The row no longer has this time. */
+  | { readonly _tag: 'Done' }
+  /**
+   * The work or its command has failed, and is retried while the row has this time. If only the command has failed,
+   * this leader retries only the command, so it does not send a mail twice.
+   */
+  | { readonly _tag: 'Failed'; readonly error: unknown; readonly attempt: number }
+  /**
+   * The work is done, but its command has left the time in the row. This leader does not run the row again, but the
+   * next one does. Let the reducer clear or move the time.
+   */
+  | { readonly _tag: 'StillDue' }
+  /** This replica has lost the job during the run. The next leader repeats it. */
+  | { readonly _tag: 'CutOff' }
+  /** `lostRuns` leaders were lost while they worked on this row. It runs again after `forMs`. */
+  | { readonly _tag: 'Paused'; readonly lostRuns: number; readonly forMs: number }
+  /** The row was made anew with the same time during the run. Its commands are dropped, and the new row runs. */
+  | { readonly _tag: 'Remade' }
 
 export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 

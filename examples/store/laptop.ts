@@ -1,3 +1,6 @@
+// Opens a backup of production with fake effects. The directory of the copy must be missing or
+// empty, so delete it before each run.
+// Run: node laptop.ts production.backup ./copy
 import { openStore, restoreReplica } from 'rxraft/node'
 import { slice, type StateOf, type Store, table } from 'rxraft/store'
 import { z } from 'zod'
@@ -29,4 +32,10 @@ export const openCopy = async (backup: string, data: string) => {
   const store = await openStore({ id: 'dev', peers: 'local', cluster, data, slices })
   mailJob(store, (to) => console.log(`No mail was sent to ${to}.`)).subscribe()
   return store
+}
+
+if (import.meta.main) {
+  const [backup, data] = process.argv.slice(2)
+  if (!backup || !data) throw new Error('Give BACKUP and DATA.')
+  await openCopy(backup, data)
 }

@@ -1,5 +1,10 @@
-import type { AwsClient } from 'aws4fetch'
-import { decline, slice, type StateOf, type Store, table } from 'rxraft/store'
+// Keeps files in a bucket, with one row for each. For browsers, the bucket's CORS rules must allow
+// PUT from your site.
+// Run: AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=… node uploads.ts FOLDER_URL FILE
+import { readFile } from 'node:fs/promises'
+import { AwsClient } from 'aws4fetch'
+import { memoryNetwork, memoryStorage } from 'rxraft'
+import { createStore, decline, slice, type StateOf, type Store, table } from 'rxraft/store'
 import { z } from 'zod'
 
 const hour = 3_600_000
@@ -19,6 +24,7 @@ export const files = slice({
       (rows, id, { user, now }) => {
         const file = rows.get(id)
         if (file?.owner !== user) return decline('not yours')
+        // The last hour is too late, so that a confirmation cannot race with the deletion.
         if (file.removeAt !== null && now > file.removeAt - hour) return decline('too late')
         return void (file.removeAt = null)
       },
@@ -30,6 +36,10 @@ export const files = slice({
 
 type FileStore = Store<StateOf<{ files: typeof files }>>
 
+/**
+ * Call it on each replica, and subscribe to `cleanUp$`. Your routes call `begin` and `confirm`.
+ * The reducers are `internal`, so a web page cannot skip those routes.
+ */
 export const uploads = (store: FileStore, s3: AwsClient, folder: string) => {
   const urlOf = (id: string) => `${folder}/${z.uuid().parse(id)}`
   const as = (user: string) => ({ user, signal: AbortSignal.timeout(5_000) })
@@ -56,4 +66,25 @@ export const uploads = (store: FileStore, s3: AwsClient, folder: string) => {
       },
     }),
   }
+}
+
+if (import.meta.main) {
+  const [folder, file] = process.argv.slice(2)
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = process.env
+  if (!folder || !file) throw new Error('Give FOLDER_URL and FILE.')
+  if (!accessKeyId || !secretAccessKey) throw new Error('Set the two variables of the access key.')
+  await using store = createStore({
+    id: 'n1',
+    network: memoryNetwork().join('n1'),
+    storage: memoryStorage(['n1']),
+    slices: { files },
+  })
+  store.start()
+  const s3 = new AwsClient({ accessKeyId, secretAccessKey, service: 's3' })
+  const { begin, confirm } = uploads(store, s3, folder)
+  const body = await readFile(file)
+  const { id, url } = await begin('ann', body.length)
+  await fetch(url, { method: 'PUT', body }) // A browser does this step.
+  await confirm('ann', id)
+  console.log(id)
 }
