@@ -6,7 +6,7 @@ import { amount, count as whole, tool } from './tool.js'
 
 /*
  * `npm run harness -- search --servers 3 --terms 1 --entries 2`: looks at every state within the bounds
- * (docs/simulation.md). With `--walks 1000` it takes random walks, which also check liveness.
+ * (docs/api/testing.md#searchbounds). With `--walks 1000` it takes random walks, which also check liveness.
  */
 
 interface Asked extends SearchBounds {
@@ -20,7 +20,7 @@ interface Asked extends SearchBounds {
   readonly firstSeed: number
 }
 const program = tool('search', 'Looks at every state within the bounds. Exits with 1 if a property does not hold.')
-for (const [name, bound] of Object.entries(defaultBounds)) program.option(`--${name} <N>`, 'see docs/simulation.md', Number, bound)
+for (const [name, bound] of Object.entries(defaultBounds)) program.option(`--${name} <N>`, 'see docs/api/testing.md#searchbounds', Number, bound)
 const {
   seconds: maxSeconds,
   noop: leaderNoop,

@@ -198,7 +198,7 @@ export interface KvRequest {
    * `OtherHistory`. Left out, the numbers are taken as they are.
    */
   readonly history?: HistoryId
-  /** Left out, the request has no user: then the store refuses it if users are enabled (docs/security.md). */
+  /** Left out, the request has no user: then the store refuses it if users are enabled (docs/kv/security.md). */
   readonly user?: RequestUser
   /**
    * The caller takes this group for a whole store, as clients of etcd do. So it may use keys that no other shard holds,

@@ -21,7 +21,7 @@ export const createRefusals = ({ now, warn }: MeterContext): Refusals => {
       samples.set(key, { labels: { type, reason }, value: (samples.get(key)?.value ?? 0) + 1 })
       const end = repeats.note(key, now())
       if (end === null) return
-      warn(`A page's command was refused (reducer ${type}, reason ${reason}). See "Refused commands" in docs/metrics.md.${end}`)
+      warn(`A page's command was refused (reducer ${type}, reason ${reason}). See "Refused commands" in docs/monitoring.md.${end}`)
     },
     family: () => counter('store_command_refusals_total', help, [...samples.values()]),
   }
