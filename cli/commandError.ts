@@ -51,5 +51,5 @@ export const refusedAtDirectory = (error: unknown): CliFailure<'Refused'> => {
   const found = expected(error)
   if (found._tag === 'Locked') return refused(found._tag, `${firstSentence(found)} Stop that server first. Nothing was done.`)
   if (found._tag !== 'NotBootstrapped') return refusedBy(found)
-  return refused(found._tag, `${firstSentence(found)} Check the path. If its disk is lost, see docs/lost-data.md.`)
+  return refused(found._tag, `${firstSentence(found)} Check the path. If its disk is lost, see docs/repairs.md.`)
 }

@@ -152,7 +152,7 @@ export const withoutLeader = (asked: ReadonlyArray<Asked>): string => {
   // Before the founding no server knows a user, so a server that runs may refuse to say its name.
   const unnamed = asked.filter(({ answer }) => either.isLeft(answer) && answer.left.tag === 'NoUsers')
   if (silent.length > unnamed.length)
-    return `No leader is known. The first election, also after an upgrade, needs every server: start ${silent.join(' and ')}. If a server is lost for good, start the others with --lost NAME (docs/lost-data.md says what it means).`
+    return `No leader is known. The first election, also after an upgrade, needs every server: start ${silent.join(' and ')}. If a server is lost for good, start the others with --lost NAME (docs/repairs.md says what it means).`
   return needed.length > 0
     ? 'No leader is known yet. The first election needs every server, and all of them run. If it takes more than some seconds, look at their logs: empty servers with an autopilot wait for `rxraft found` or a restore.'
     : 'No leader is known: check that a majority of the servers runs and that they reach each other. If a majority is lost for good, see `rxraft recover --help`.'

@@ -103,7 +103,7 @@ const isListening = async (address: Address): Promise<boolean> => {
 const stopThem = ({ clusterId }: Holdings, running: ReadonlyArray<string>): string =>
   `${listed(running)} still ${running.length === 1 ? 'answers' : 'answer'}. If a majority of ${clusterId} can be started, start it, and nothing is lost. ` +
   'Otherwise stop every server first, or clients would write to two clusters. If you only want to read this directory, recover it on a ' +
-  'machine that cannot reach the cluster (docs/lost-data.md#two-histories). Nothing was done.'
+  'machine that cannot reach the cluster (docs/repairs.md#two-histories). Nothing was done.'
 
 /** A store on the disk that cannot be read, while the log beside it can. */
 const damagedStore = (from: string, damage: CommandError, isInLog: boolean): CliOutcome => {

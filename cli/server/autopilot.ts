@@ -8,7 +8,7 @@ import type { Settings } from '../config/settings.js'
 import { type CliOutcome, usage } from '../outcome.js'
 import { directoryOf, type Membership, membershipOf } from './member.js'
 
-/** The options of a server that bootstraps, joins and heals by itself (docs/replicas.md). */
+/** The options of a server that bootstraps, joins and heals by itself (docs/production.md). */
 export interface AutopilotSetup extends Pick<ReplicaOptions, 'address' | 'mayFound' | 'heal'> {
   /** False unless `--autopilot` asks for it: a wrong path must not look like a lost volume. */
   readonly mayBeEmpty: boolean

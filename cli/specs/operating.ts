@@ -184,7 +184,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'Writes that only the lost servers had are lost. It reports what can be known about them.',
       'First stop every server of the old cluster. If several directories remain, use the one with',
       'the highest last term and, among equal terms, the highest last entry. `rxraft verify` prints both.',
-      'The old directory is not changed. See docs/lost-data.md.',
+      'The old directory is not changed. See docs/repairs.md.',
     ],
     examples: ['rxraft recover /var/lib/rxraft /var/lib/rxraft-2'],
     settings: ['peers', ...identity],

@@ -96,7 +96,7 @@ export const servers: ReadonlyArray<CommandSpec> = [
     usage: 'found',
     summary: 'let the empty replicas of `openStore`, `openRaft` or `serve --autopilot` begin a new cluster, once',
     notes: [
-      'Run it by hand when all founders run. At a cluster with data it changes nothing (docs/healing.md).',
+      'Run it by hand when all founders run. At a cluster with data it changes nothing (docs/production.md#bootstrap).',
       'Put it in no script, manifest or hook: that would begin an empty cluster after all volumes were lost.',
       'It needs the secret of the replicas (--secret-file or RXRAFT_SECRET), or the certificate of a founder.',
       'For `rxraft serve`, the settings of a server are enough: it reads `peers`, `secretFile` and `peerCert` there.',

@@ -11,7 +11,7 @@ export const store: ReadonlyArray<CommandSpec> = [
     notes: [
       'The keys are a path: a slice, a field, a row, and so on. Exits with 4 if there is no such part.',
       'A table is printed as lines of key, tab and row. Any other value is JSON, with a summary in the place of each table.',
-      'The output shows one moment, and has every command that was acknowledged before (docs/store-cli.md).',
+      'The output shows one moment, and has every command that was acknowledged before (docs/tools.md).',
       'Bytes are {"$bytes":"AQI="} in base64, and a key that begins with $ has one more $. A value may have 64 MiB of JSON.',
       'With --json, each row is {"key":…,"row":…}, and the last line has `count` and `next`.',
       `A VALUE such as 7 is a number, and ann and '"7"' are strings. A number that would lose precision is read as a string.`,
@@ -64,7 +64,7 @@ export const store: ReadonlyArray<CommandSpec> = [
     usage: 'dashboard',
     summary: 'show the replicas of `openStore` or `openRaft` in a browser',
     notes: [
-      'It serves the page itself until it is interrupted, and it only reads (docs/dashboard.md).',
+      'It serves the page itself until it is interrupted, and it only reads (docs/tools.md#the-dashboard).',
       'Every holder of its token sees all data. Each read of data is a line on stderr.',
       'A proxy may serve it below a path that ends with a slash, if the proxy removes that path.',
     ],
@@ -126,7 +126,7 @@ export const store: ReadonlyArray<CommandSpec> = [
     usage: 'archive <action> <place> [name]',
     summary: 'search the archive of `openStore`, or turn a past moment into a backup',
     notes: [
-      'The actions are list, log, backup, verify and forget (docs/archive.md). They need no replica, and none of your code.',
+      'The actions are list, log, backup, verify and forget (docs/backups.md). They need no replica, and none of your code.',
       'The place is a directory, or the URL of a bucket with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_REGION.',
       'A time is 90m, 14:03, "yesterday 14:03" or 2026-12-24T14:03:07Z. Without a zone it is in that of this machine.',
     ],

@@ -20,10 +20,10 @@ const reasons: Readonly<Record<Disbelief, string>> = {
     'other’s snapshots. If they do, the snapshot is damaged: check the memory and the disks of both servers.',
   ReplacesCommitted:
     'it would replace entries that are committed here. It has another history, because a directory was restored or a machine was ' +
-    'reverted. This server keeps its data. Choose a side, and save the writes of the other one first (docs/lost-data.md#two-histories).',
+    'reverted. This server keeps its data. Choose a side, and save the writes of the other one first (docs/repairs.md#two-histories).',
   ForgottenCommit:
     'it has entries that this leader has committed and forgotten, so this machine was reverted with its memory. This server steps down ' +
-    '(docs/lost-data.md#two-histories).',
+    '(docs/repairs.md#two-histories).',
 }
 
 /** A sender need not be a member, so the names need a bound. */

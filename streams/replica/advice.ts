@@ -22,7 +22,7 @@ export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode)
   const reason = rejected.reason
     .replace(
       ofCopy,
-      'If that is lost, start it with an empty directory. But if it serves, it may have new writes: see docs/lost-data.md#two-histories.',
+      'If that is lost, start it with an empty directory. But if it serves, it may have new writes: see docs/repairs.md#two-histories.',
     )
     .replace(ofLostDisk, `If its former directory is lost, ${readmit}.`)
   return { ...rejected, reason }

@@ -22,7 +22,7 @@ export interface ReplicaHealth {
   /** Why it is not ready; null if it is. */
   readonly reason: string | null
   /**
-   * The present troubles of this replica or its cluster, each with its cause and remedy (docs/conditions.md). A replica
+   * The present troubles of this replica or its cluster, each with its cause and remedy (docs/troubleshooting.md#conditions). A replica
    * with a condition may still be ready. Later releases may add tags.
    */
   readonly conditions: ReadonlyArray<{ readonly _tag: string; readonly message: string }>

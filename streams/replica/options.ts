@@ -38,11 +38,11 @@ export interface ReplicaOptions extends WaitOptions {
    */
   readonly data?: string | undefined
   /**
-   * Your own network, from `networkOver` (docs/writing-a-sink.md). `listen`, `secret` and `tls` then concern only the
+   * Your own network, from `networkOver` (docs/sinks.md). `listen`, `secret` and `tls` then concern only the
    * command line, and `address` is refused. Default: TCP.
    */
   readonly network?: ByteNetwork | undefined
-  /** Your own storage, from `storageOver` (docs/writing-a-sink.md). Default: the log is in `data`. */
+  /** Your own storage, from `storageOver` (docs/sinks.md). Default: the log is in `data`. */
   readonly storage?: MapStorage | undefined
   /**
    * A random string of at least 32 characters, which all replicas share. Anyone who has it can join and read all data.
@@ -182,7 +182,7 @@ const madeBy =
   (maker: string, tag: string): Check =>
   (option, sink) => {
     if ((sink as { readonly _tag?: unknown } | null)?._tag !== tag)
-      throw new InvalidOption(option, `must come from ${maker} (docs/writing-a-sink.md): give any other one to createRaft or createStore`)
+      throw new InvalidOption(option, `must come from ${maker} (docs/sinks.md): give any other one to createRaft or createStore`)
   }
 
 export type ResolvedReplica = ReturnType<typeof resolvedReplica>

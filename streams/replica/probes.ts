@@ -20,7 +20,7 @@ type Response = {
 
 /** Probes for the HTTP server of the application, and metrics for a port that only its operators reach. */
 export interface Probes {
-  /** Its metrics in Prometheus' text format (docs/metrics.md), without those of the process. */
+  /** Its metrics in Prometheus' text format (docs/api/metrics.md), without those of the process. */
   metrics(): Promise<string>
   /**
    * Answers `GET /livez` and `/readyz` with `isLive` and `isReady`, and returns true. Anybody may see that. For any

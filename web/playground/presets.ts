@@ -54,7 +54,7 @@ export const presets: ReadonlyArray<Preset> = [
   {
     title: 'A disk is lost',
     says: 'n4 loses its disk, and with it its vote: it may have promised something. The leader adds it anew, and it counts again.',
-    page: 'membership',
+    page: 'kv/membership',
     run: 'seed=1&until=380&400.wipe.n4&800.add.n4',
   },
   {

@@ -54,12 +54,12 @@ const causeText = (id: NodeId, others: ReadonlyArray<NodeId>): string =>
 
 const remedyForDatabases =
   'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and keep a copy of each ' +
-  'database there, because it has writes that the first side lacks. Then start those replicas empty (docs/lost-data.md#two-histories).'
+  'database there, because it has writes that the first side lacks. Then start those replicas empty (docs/repairs.md#two-histories).'
 
 const remedyForDirectories =
   'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and move their ' +
   'directories away: `rxraft recover` can read the writes in them, on a machine that cannot reach the cluster. Then start those ' +
-  'replicas empty (docs/lost-data.md#two-histories).'
+  'replicas empty (docs/repairs.md#two-histories).'
 
 /**
  * An only voter waits as long as it hears of another history, so only recent statuses count for it. Other replicas

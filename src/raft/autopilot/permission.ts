@@ -42,8 +42,8 @@ export const bothWaysText = (settings: AutopilotSettings): string =>
 
 const wayBackFor = ({ hasOwnStorage = false }: AutopilotSettings): string =>
   hasOwnStorage
-    ? 'connect its former databases, or restore a backup with `restoreReplica` (docs/writing-a-sink.md#open-a-replica-on-them)'
-    : 'mount its volumes, or restore a backup with `rxraft restore` (docs/lost-data.md)'
+    ? 'connect its former databases, or restore a backup with `restoreReplica` (docs/sinks.md#open-a-replica-on-them)'
+    : 'mount its volumes, or restore a backup with `rxraft restore` (docs/repairs.md)'
 
 const commandFor = ({ peers, localData }: AutopilotSettings): string => {
   const once = (flag: string): string => `\`rxraft found ${flag}\` once`

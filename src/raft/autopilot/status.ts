@@ -6,7 +6,7 @@ import { TermStarts } from '../state/termStarts.js'
 
 /*
  * Not in the paper. Replicas that bootstrap and heal their own cluster exchange their statuses, beside Raft and
- * before it (docs/replicas.md). No status decides a vote or a commit.
+ * before it (docs/production.md). No status decides a vote or a commit.
  */
 
 /** The most members that the autopilot admits. */

@@ -11,7 +11,7 @@ export interface ByteNetwork extends Network {
 }
 
 /**
- * Makes a network from a way to send bytes, and a stream of the bytes that arrive (docs/writing-a-sink.md). The library
+ * Makes a network from a way to send bytes, and a stream of the bytes that arrive (docs/sinks.md). The library
  * adds the sender's identity and run, splits long messages, and seals each fragment with the secret. Throws
  * `InvalidOption`.
  *

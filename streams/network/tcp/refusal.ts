@@ -80,7 +80,7 @@ export const advice = (code: RefusalCode | null, id: NodeId, peer: NodeId): stri
     case 'version':
       return `${peer} runs a release of rxraft that cannot share a cluster with that of ${id}: follow docs/upgrade.md.`
     case 'cluster':
-      return `${peer} belongs to another cluster: correct its address. If your cluster was recovered under a new name, ${id} needs a new data directory: see docs/lost-data.md.`
+      return `${peer} belongs to another cluster: correct its address. If your cluster was recovered under a new name, ${id} needs a new data directory: see docs/repairs.md.`
     case 'name':
       return `${peer} is not the server that was called, or does not know ${id}: compare names and addresses in the lists of peers of both.`
     case 'constants':

@@ -29,7 +29,7 @@ export interface TcpNetwork extends Network, HostNetwork {
 }
 
 /**
- * Servers that talk over TCP, in frames of bytes (docs/network.md). Throws `InvalidOption`.
+ * Servers that talk over TCP, in frames of bytes (docs/sinks.md#the-built-in-sinks). Throws `InvalidOption`.
  *
  * Each server calls every server that has an address, and sends over the connection that it made. So a pair has two
  * connections. The two need not agree on which of them calls. A server that restarts calls all others at once and need

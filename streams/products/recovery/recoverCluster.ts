@@ -71,7 +71,7 @@ export interface RecoveredCluster extends Identity {
 /**
  * Begins a *new* cluster with the data of one server of an old cluster: the snapshot and the log of each group,
  * including entries that were not committed. Use it if a cluster lost the disks of a majority, or if a stranger used up
- * the terms (docs/lost-data.md). The server keeps its name and is the only member. Other servers are added as to any
+ * the terms (docs/repairs.md). The server keeps its name and is the only member. Other servers are added as to any
  * cluster. With an autopilot (`openStore`), they join when they start empty, and it waits for half of its `peers`.
  *
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the

@@ -50,7 +50,7 @@ export interface Store<S, Type extends string = string>
   /** Emits why the server has stopped, and completes. A late subscriber gets the reason too. */
   readonly stopped$: Observable<StopReason>
   /**
-   * Emits an alarm when the states of the servers differ, and null when it ends (docs/conditions.md#hash-checks).
+   * Emits an alarm when the states of the servers differ, and null when it ends (docs/troubleshooting.md#hash-checks).
    * A new subscriber gets the last value. Without a subscriber, the store shows an alarm on the console.
    */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>

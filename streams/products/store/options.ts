@@ -78,7 +78,7 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly sessionTtlMs?: number
   /**
    * How long the store keeps the answers and reasons of commands for a page that returns late. A deleted value leaves
-   * the replicas' disks after this time plus about a tenth (docs/erasure.md). At least 1,000. Default: three weeks.
+   * the replicas' disks after this time plus about a tenth (docs/backups.md#erase-a-customer). At least 1,000. Default: three weeks.
    */
   readonly forgetAfterMs?: number
   /**
@@ -99,7 +99,7 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   }
   /**
    * The interval at which the servers compare hashes of their states, if these have changed
-   * (docs/conditions.md#hash-checks). Null: they do not. Default 60,000.
+   * (docs/troubleshooting.md#hash-checks). Null: they do not. Default 60,000.
    */
   readonly hashCheckMs?: number | null
   /**

@@ -56,7 +56,7 @@ export type SteeredRaft = Drivers['raft'] & {
 }
 
 /**
- * Lets a Raft server bootstrap its cluster, join it and heal it (docs/replicas.md). It stands between the server and
+ * Lets a Raft server bootstrap its cluster, join it and heal it (docs/production.md). It stands between the server and
  * its sinks: make the server from `network` and `storage`, and give it to `steer`. `src/raft/autopilot/step.ts`
  * decides.
  */

@@ -36,7 +36,7 @@ export interface Metrics extends Counts, Timings {
   /** The cluster version and the state machine version that all members support (docs/upgrade.md). */
   readonly clusterVersion: number
   readonly stateMachineVersion: number
-  /** Servers that run from a copy of their data directory. They are refused (docs/lost-data.md). */
+  /** Servers that run from a copy of their data directory. They are refused (docs/repairs.md). */
   readonly copies: ReadonlyArray<string>
   readonly proposals: ProposalCounts
   readonly reads: ReadCounts

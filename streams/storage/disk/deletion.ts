@@ -28,7 +28,7 @@ export const failIfDeleted = (openFiles: () => ReadonlyArray<OpenFile>): Observa
 }
 
 const advice =
-  'was deleted or moved while the server ran, so nothing more is written. If it was moved, move it back and start again. Otherwise this server has lost its disk. A replica that heals joins again at its next start. For other servers see docs/membership.md, "Replace a disk".'
+  'was deleted or moved while the server ran, so nothing more is written. If it was moved, move it back and start again. Otherwise this server has lost its disk. A replica that heals joins again at its next start. For other servers see docs/kv/membership.md, "Replace a disk".'
 
 /** Another file may have the name by now. Some file systems count no links at all, so both counts are compared. */
 const isDeleted = async ({ path, fd }: OpenFile): Promise<boolean> => {

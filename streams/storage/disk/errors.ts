@@ -18,7 +18,7 @@ export const damaged = (directory: string, what: string): StorageError =>
   storageError(
     'Corrupt',
     `${what}. Nothing was changed. The other servers go on without this one as long as they are a majority, ` +
-      `and \`rxraft repair ${directory}\` brings it back. Start it from no older copy, since it may have voted. See docs/lost-data.md, "A damaged directory".`,
+      `and \`rxraft repair ${directory}\` brings it back. Start it from no older copy, since it may have voted. See docs/repairs.md, "A damaged directory".`,
   )
 
 const codeOf = (error: unknown): string | null =>

@@ -15,7 +15,7 @@ import { connected } from './browser.js'
  *
  * A new database begins with `cluster`: the first configuration (§6), or the names of its voters. Each database has an
  * incarnation. A browser may delete the data of a site. Then the server comes back with an empty database, and the
- * others do not count its votes until you replace it (docs/storage.md). Throws `InvalidOption`.
+ * others do not count its votes until you replace it (docs/sinks.md#the-built-in-sinks). Throws `InvalidOption`.
  *
  * It needs HTTPS or localhost.
  *

@@ -13,7 +13,7 @@ import { closed, connected } from './database.js'
  *
  * A new database begins with `cluster`: the first configuration (§6), or the names of its voters. Each database has an
  * incarnation. So if the directory is lost, the others do not count the votes of this server until you replace it
- * (docs/storage.md). Throws `InvalidOption`.
+ * (docs/sinks.md#the-built-in-sinks). Throws `InvalidOption`.
  *
  * It needs the package `classic-level`. If the end of LevelDB's own log is damaged, LevelDB drops it silently. The
  * other servers then treat this server as an older copy, and you replace its disk.

@@ -38,7 +38,7 @@ export interface MapStorage extends Storage {
 }
 
 /**
- * Makes a storage from an ordered map of bytes with an atomic, durable batch (docs/writing-a-sink.md). The library adds
+ * Makes a storage from an ordered map of bytes with an atomic, durable batch (docs/sinks.md). The library adds
  * indexes, checksums, the incarnation, runs and snapshots. A server that opens the map stops the one before it as
  * `Locked`. Throws `InvalidOption`.
  *

@@ -1,7 +1,7 @@
 import { Agent, request } from 'node:http'
 import type { KeyValueInput, KeyValueOutput } from '../../../streams/testing.js'
 
-/** What a client knows after a request (docs/errors.md, "HTTP"). */
+/** What a client knows after a request (docs/kv/errors.md, "HTTP"). */
 export type Reply =
   | { readonly _tag: 'Done'; readonly value: KeyValueOutput }
   | { readonly _tag: 'NotDone' }

@@ -5,7 +5,7 @@ import { NEVER } from 'rxjs'
 import { agree } from './agree.cjs'
 import { database, inIndexedDb } from './indexedDb.js'
 
-/* The sinks that need a browser keep the promises that they declare (docs/sinks-reference.md). */
+/* The sinks that need a browser keep the promises that they declare (docs/sinks.md). */
 
 const cluster = ['n1', 'n2', 'n3']
 const storage = inIndexedDb(cluster)

@@ -230,7 +230,7 @@ describe('an accepted server', () => {
       from: 'n2',
       kind: 'handshake',
       reason:
-        'n2 hung up: n2 belongs to another cluster: correct its address. If your cluster was recovered under a new name, n1 needs a new data directory: see docs/lost-data.md.',
+        'n2 hung up: n2 belongs to another cluster: correct its address. If your cluster was recovered under a new name, n1 needs a new data directory: see docs/repairs.md.',
     })
   })
 })

@@ -9,7 +9,7 @@ import { copyOf } from '../../../streams/products/store/simulate/cluster/volume.
 import { type ClusterByHand, isReady, writes } from './byHand.js'
 import { startAlone } from './growing.js'
 
-/* The rules of docs/replicas.md, each as a short history. A rule that is broken throws. */
+/* The rules of docs/production.md, each as a short history. A rule that is broken throws. */
 
 const founders = ['n1', 'n2', 'n3']
 const five = [...founders, 'n4', 'n5']

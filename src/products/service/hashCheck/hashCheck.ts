@@ -1,7 +1,7 @@
 import { type JudgedReplica, verdict } from './verdict.js'
 
 /*
- * Replicas compare their states through the log (docs/conditions.md#hash-checks). `CheckHashes` names the log index.
+ * Replicas compare their states through the log (docs/troubleshooting.md#hash-checks). `CheckHashes` names the log index.
  * Each replica hashes the state that it had there, and says so with `ReportHash`. So all of them come to the same
  * verdict, at the same entry, and a snapshot keeps it.
  */

@@ -46,7 +46,7 @@ const adviceFor = (keys: string): Advice => ({
   outvoted: (servers) =>
     `The ${keys} at ${servers} differ from those of the majority, and are not served. Stop ${servers}, say \`rxraft repair DIR\` there, and start it again.`,
   undecided: (servers) =>
-    `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/conditions.md, "Hash checks").`,
+    `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/troubleshooting.md, "Hash checks").`,
 })
 
 const isOnDisk = ({ history: { base } }: KvStore): boolean => base !== null && !(base instanceof PackedStore)

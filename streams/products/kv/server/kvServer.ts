@@ -87,7 +87,7 @@ export interface KvServer extends Disposing {
   store(): KvStore
   /** Replays the present store. Emits a newer one after each turn that applied something or restored a snapshot. */
   readonly store$: IterableObservable<KvStore>
-  /** The alarm that stands if the keys of the replicas differ (docs/conditions.md#hash-checks); else null. */
+  /** The alarm that stands if the keys of the replicas differ (docs/troubleshooting.md#hash-checks); else null. */
   hashAlarm(): HashAlarm | null
   /** Emits that alarm when it changes, and replays the last. Without a subscriber, an alarm is shown on the console. */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>

@@ -83,7 +83,7 @@ export interface KvServerOptions extends Omit<
   readonly otherBytes?: () => number
   /**
    * The interval at which the replicas compare hashes of their keys, if these have changed
-   * (docs/conditions.md#hash-checks). Null: they do not. Default 60,000.
+   * (docs/troubleshooting.md#hash-checks). Null: they do not. Default 60,000.
    */
   readonly hashCheckMs?: number | null
   /**

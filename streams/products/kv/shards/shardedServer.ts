@@ -82,7 +82,7 @@ export interface ShardedServer extends Disposing {
   readonly map$: IterableObservable<ShardMap>
   /** Every step of every group, from now on. */
   readonly steps$: IterableObservable<ShardStep>
-  /** The hash alarm of the map (docs/conditions.md#hash-checks); replays the last. Each shard has its own alarm. */
+  /** The hash alarm of the map (docs/troubleshooting.md#hash-checks); replays the last. Each shard has its own alarm. */
   readonly mapAlarm$: Store<unknown>['hashAlarm$']
   /** The servers here, by group; replays the last. */
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>

@@ -1,6 +1,6 @@
 import { type HashCheck, isSameReplica, type ReplicaName } from '../../../../src/products/service/hashCheck/hashCheck.js'
 
-/** Replicas that have applied the same log have different states (docs/conditions.md#hash-checks). */
+/** Replicas that have applied the same log have different states (docs/troubleshooting.md#hash-checks). */
 export interface HashAlarm {
   /** The servers whose states may be wrong. */
   readonly servers: ReadonlyArray<string>

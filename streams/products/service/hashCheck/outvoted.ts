@@ -33,5 +33,5 @@ export const rankByHash = ({ store$, state$ }: Verdicts, id: NodeId): number => 
 /** The condition of a replica while it is outvoted. */
 export const outvotedCondition = (id: string): Condition => ({
   _tag: 'Outvoted',
-  message: `${id} serves nothing, because the majority has another state. See docs/conditions.md, "End an alarm".`,
+  message: `${id} serves nothing, because the majority has another state. See docs/troubleshooting.md, "End an alarm".`,
 })

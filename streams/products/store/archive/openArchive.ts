@@ -108,7 +108,7 @@ export const chooseInventory = async (access: SinkAccess, history: string | unde
 }
 
 /**
- * Opens the archive that `openStore({ archive })` has written (docs/archive.md). It needs neither a replica nor the
+ * Opens the archive that `openStore({ archive })` has written (docs/backups.md). It needs neither a replica nor the
  * application's code, so nothing checks the type `S` of the state. Rejects with `ArchiveError` or `InvalidOption`.
  *
  * It lists every object first, so its time and memory grow with the archive. It retries a failing sink for a minute,

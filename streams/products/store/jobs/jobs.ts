@@ -78,7 +78,7 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
    * A singleton that runs `work` for each row of a table whose time has come, and dispatches the command that it
    * returns (cold). A command that is returned at once runs only if the row is still due. Work runs at least once, so
-   * give its `key` to the system that it calls (docs/due.md). Throws `InvalidOption`.
+   * give its `key` to the system that it calls (docs/jobs.md#run-work-when-a-row-is-due). Throws `InvalidOption`.
    *
    * A row has one run at a time, which never starts early by the leader's clock. A migration, or a command that changes
    * many thousand timestamps, restarts the job as a failover does.

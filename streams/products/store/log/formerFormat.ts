@@ -12,7 +12,7 @@ import { type MajorFields, majorStoreChanges } from './majorChanges.js'
 
 const waiting = (remedy: string): Condition => ({
   _tag: 'FormerFormat',
-  message: `Commands wait, because the log still has the format of an older release of rxraft. ${remedy} See docs/conditions.md, "FormerFormat".`,
+  message: `Commands wait, because the log still has the format of an older release of rxraft. ${remedy} See docs/troubleshooting.md, "FormerFormat".`,
 })
 
 const awaitsLeader = waiting(

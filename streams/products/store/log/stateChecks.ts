@@ -37,7 +37,7 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
   return { ...checks, served$: pauseWhileOutvoted(store$, checks) }
 }
 
-const advice = 'Memory may be faulty, or replicas differed before their upgrade (docs/conditions.md, "Hash checks").'
+const advice = 'Memory may be faulty, or replicas differed before their upgrade (docs/troubleshooting.md, "Hash checks").'
 
 /** A replica that has left a change out agrees with no other, so the check raises the alarm. */
 function* hashCheckedState(id: string, { checkedState, mismatch }: ReplicaState): TimeSliced<number | null> {

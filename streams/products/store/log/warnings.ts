@@ -49,7 +49,7 @@ export const sizeWarnings = (
     filter((mismatch) => mismatch !== null),
     map(
       ({ type, index }) =>
-        `A change of ${type} (entry ${index}) does not fit the state of this server, so it serves nothing (docs/conditions.md, "Outvoted").`,
+        `A change of ${type} (entry ${index}) does not fit the state of this server, so it serves nothing (docs/troubleshooting.md, "Outvoted").`,
     ),
   )
   return merge(

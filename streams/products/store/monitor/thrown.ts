@@ -6,7 +6,7 @@ const unreadable = 'a value without a readable stack'
 
 /**
  * The class of an error and its place in the code. The message is left out: it may quote a user's data, and no erasure
- * reaches a log or the flight recorder (docs/erasure.md). Never throws.
+ * reaches a log or the flight recorder (docs/backups.md#erase-a-customer). Never throws.
  */
 export const describeThrown = (thrown: unknown): string => {
   try {

@@ -32,7 +32,7 @@ export type OpenStoreOptions = ReplicaOptions & {
 
 /**
  * Opens a replica of a store on this machine, with its data on the disk. It is the same call on every replica and at
- * every start: the replica bootstraps the cluster or joins it, and the cluster heals by itself (docs/replicas.md). It
+ * every start: the replica bootstraps the cluster or joins it, and the cluster heals by itself (docs/production.md). It
  * resolves once it has applied what it knew to be committed. That needs no leader, but commands and reads wait for one.
  * Rejects with `InvalidOption` or `OpenError`.
  *

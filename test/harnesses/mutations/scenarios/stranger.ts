@@ -200,7 +200,7 @@ export const stranger: Scenario = {
       if (isLedAway && !othersHaveALeader) network.isolate(oneOf(ids.filter((id) => id !== victim)))
       const before = acknowledged
       serve(recoveryMs, () => acknowledged > before + 3)
-      // After the last term no server stands any more. The directories must begin again (docs/lost-data.md).
+      // After the last term no server stands any more. The directories must begin again (docs/repairs.md).
       if (acknowledged <= before + 3 && !isNearTheEnd) say('no service after a stranger', 'nothing is committed')
       if (othersHaveALeader) {
         const goal = Math.max(...[...states.values()].map(({ commitIndex }) => commitIndex))

@@ -12,7 +12,7 @@ import type { StoreFault } from './fault.js'
 import { handOvers } from './handOvers.js'
 import { ask, close, downMs, oneByOne, tell } from './handling.js'
 
-/* An operator who does what docs/replicas.md allows, and who trusts `/readyz`. */
+/* An operator who does what docs/production.md allows, and who trusts `/readyz`. */
 
 type Act = StoreFault['act']
 
