@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, it } from '@jest/globals'
 import { apiEntries, statedDefaultsOf } from './api.js'
 
@@ -15,6 +16,15 @@ it.each([
 
 it('docs/api lacks the members of Observable and Error', () => {
   expect(names.filter((name) => /\.(?:pipe|lift|toPromise|stack|captureStackTrace)$/.test(name))).toEqual([])
+})
+
+it.each([
+  ['ScanOutcome.Command', 'A committed command.'],
+  ['ReducerError.Declined', 'returned `decline(reason)`'],
+  ['StopReason.Locked', 'Another process has it open.'],
+])('the case %s has its own description, once', (name, text) => {
+  const sections = readFileSync('docs/api/rxraft.md', 'utf8').split(/^#+ /m)
+  expect(sections.find((section) => section.startsWith(`${name}\n`))?.split(text)).toHaveLength(2)
 })
 
 it('a default is read from its sentence', () => {

@@ -27,6 +27,22 @@ export const commentOf = (node) => {
 /** A comment without its tags, such as `@example`. */
 export const descriptionIn = (comment) => comment.split(/^@/m)[0].trim()
 
+/**
+ * The description of one tag of a type that has several. A comment describes a tag after its name and a colon, until
+ * the next such name. If no comment does so, the tag gets the description of the whole type, which is the last one.
+ */
+export const descriptionOfTag = (name, names, comments) => {
+  const label = new RegExp(`(?:- )?\`(${names.join('|')})\`:\\s`)
+  const parts = comments.map(descriptionIn).map((text) => text.split(label))
+  const own = parts.flatMap((texts) => texts.filter((_, i) => i > 0 && texts[i - 1] === name)).at(0)
+  return (
+    own
+      ?.replace(/\s+/g, ' ')
+      .trim()
+      .replace(/^\w/, (letter) => letter.toUpperCase()) ?? descriptionIn(comments.at(-1))
+  )
+}
+
 export const statesDefault = (comment) => /(?:^|[.!?]\)?\s+|\n\n)Default\b/.test(descriptionIn(comment))
 
 /** The package lacks docs/inside, so those paths stay text. */

@@ -1,6 +1,6 @@
 /** Finds the members of a type, wherever they are declared, and the members of a tagged union. */
 import ts from 'typescript'
-import { commentOf } from './comments.js'
+import { commentOf, descriptionOfTag } from './comments.js'
 import { descendantsOf, memberSignature, typeSignature, variantSignature } from './signatures.js'
 
 export const isOurs = (node) => !node.getSourceFile().fileName.includes('/node_modules/')
@@ -68,24 +68,31 @@ export const uniqueByName = (members) => [...Map.groupBy(members, ({ name }) => 
 export const membersOf = (checker, type) =>
   uniqueByName(alternativesOf(type).flatMap((part) => checker.getPropertiesOfType(part).flatMap((symbol) => memberOf(checker, symbol))))
 
-const tagsOf = (checker, type) => {
-  const tag = checker.getPropertyOfType(type, '_tag')
-  const tags = tag ? alternativesOf(checker.getTypeOfSymbol(tag)).filter((literal) => literal.isStringLiteral()) : []
-  return tags.map(({ value }) => ({ name: value, node: tag.declarations[0].parent }))
+const tagsOf = (checker, part) => {
+  const tag = checker.getPropertyOfType(part, '_tag')
+  const literals = tag ? alternativesOf(checker.getTypeOfSymbol(tag)).filter((literal) => literal.isStringLiteral()) : []
+  const names = literals.map(({ value }) => value)
+  return names.map((name) => {
+    const [field] = tag.declarations
+    const node = field.parent
+    const comment = names.length === 1 ? commentOf(node) : descriptionOfTag(name, names, [commentOf(field), commentOf(node)])
+    return { name, node, part, comment }
+  })
 }
 
-/** One member for each `_tag` of a union, in the order of the alphabet. */
+/** One member for each `_tag` of a union, in the order of the alphabet. A type parameter stands for its constraint. */
 export const variantsOf = (checker, type) => {
-  const tagged = alternativesOf(type).flatMap((part) => tagsOf(checker, part).map((tag) => ({ ...tag, part })))
-  const variants = [...Map.groupBy(tagged, ({ name }) => name)].map(([name, cases]) => ({
-    name,
-    node: cases[0].node,
-    isVariant: true,
-    forms: cases.map(({ node, part }) => ({
-      ...(variantSignature(checker, node) ?? typeSignature(checker, part)),
-      comment: commentOf(node),
-    })),
-    fields: cases.flatMap(({ node }) => (ts.isTypeLiteralNode(node) ? fieldsIn(node) : [])),
-  }))
+  const tagged = alternativesOf(checker.getBaseConstraintOfType(type) ?? type).flatMap((part) => tagsOf(checker, part))
+  const variants = [...Map.groupBy(tagged, ({ name }) => name)].map(([name, all]) => {
+    // An intersection with a further union gives several cases that have one declaration.
+    const cases = [...Map.groupBy(all, ({ node, part }) => (ts.isTypeLiteralNode(node) ? node : part)).values()].map(([first]) => first)
+    return {
+      name,
+      node: cases[0].node,
+      isVariant: true,
+      forms: cases.map(({ node, part, comment }) => ({ ...variantSignature(checker, name, node, part), comment })),
+      fields: cases.flatMap(({ node }) => (ts.isTypeLiteralNode(node) ? fieldsIn(node) : [])),
+    }
+  })
   return variants.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
 }

@@ -38,7 +38,7 @@ const written = (checker, node) => {
   return { text: text.replace(/\breadonly (?=[\w$]+\??:)/g, ''), symbols: symbolsIn(checker, node) }
 }
 
-const inferred = (checker, type) => {
+const inferred = (checker, type, shortText = 'object') => {
   const flags = ts.NodeBuilderFlags
   const node = checker.typeToTypeNode(
     type,
@@ -46,7 +46,7 @@ const inferred = (checker, type) => {
     flags.IgnoreErrors | flags.NoTruncation | flags.UseSingleQuotesForStringLiteralType | flags.UseAliasDefinedOutsideCurrentScope,
   )
   const text = printer.printNode(ts.EmitHint.Unspecified, node, noFile).replace(/\s+/g, ' ')
-  return text.length > maxInferredLength ? joined(['object']) : { text, symbols: symbolsIn(checker, node) }
+  return text.length > maxInferredLength ? joined([shortText]) : { text, symbols: symbolsIn(checker, node) }
 }
 
 const typeOf = (checker, node) => (node.type ? written(checker, node.type) : inferred(checker, checker.getTypeAtLocation(node)))
@@ -89,13 +89,30 @@ export const memberSignature = (checker, name, node) => {
   return call ? callOf(checker, name, call) : joined([name, ': ', typeOf(checker, node)])
 }
 
-export const variantSignature = (checker, node) => {
-  if (!ts.isTypeLiteralNode(node)) return null
+/** A case whose type is too long to print shows only the names of its fields. */
+const outlineOf = (checker, tag, type) =>
+  `{ ${checker
+    .getPropertiesOfType(type)
+    .map(({ name }) => (name === '_tag' ? `_tag: '${tag}'` : name))
+    .join('; ')} }`
+
+export const variantSignature = (checker, tag, node, type) => {
+  if (!ts.isTypeLiteralNode(node)) return inferred(checker, type, outlineOf(checker, tag, type))
   const { text, symbols } = written(checker, node)
   return { text: text.replaceAll(/\n *(?=\}$)/.exec(text)?.[0] ?? '\n', '\n'), symbols }
 }
 
 export const typeSignature = inferred
+
+/** A codec of io-ts for objects, with a type of the same name. The page lists the members of that type instead. */
+const isNamedCodec = (checker, node) => {
+  const isNamed = !node.type && (node.symbol.flags & ts.SymbolFlags.TypeAlias) !== 0
+  const value = isNamed && checker.getTypeAtLocation(node).getProperty('_A')
+  if (!value) return false
+  const type = checker.getTypeOfSymbol(value)
+  const isPrimitive = [checker.getStringType(), checker.getNumberType()].some((primitive) => checker.isTypeAssignableTo(type, primitive))
+  return !isPrimitive && !checker.isArrayLikeType(type)
+}
 
 export const signatureOf = (checker, name, node) => {
   const head = (keyword) => joined([`${keyword} ${name}`, typeParametersOf(checker, node)])
@@ -113,5 +130,6 @@ export const signatureOf = (checker, name, node) => {
     const body = unnamed.length === 0 ? [] : [' {', ...unnamed.flatMap((member) => ['\n  ', written(checker, member)]), '\n}']
     return joined([head(ts.isClassDeclaration(node) ? 'class' : 'interface'), ...bases, ...body])
   }
+  if (isNamedCodec(checker, node)) return joined([`const ${name}: t.Type<${name}, unknown>`])
   return joined([functionIn(node) ? 'function ' : 'const ', memberSignature(checker, name, node)])
 }
