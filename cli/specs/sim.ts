@@ -18,6 +18,7 @@ export const simSpec: CommandSpec = {
   notes: [
     'It runs clusters of 3, 5 and 7 servers in virtual time, on all cores. The seed determines all random choices.',
     'It ends at the first violation, and prints the command that repeats it.',
+    'It exits with 1 at a violation, and with 3 if some operations were too hard to check for linearizability.',
   ],
   examples: [
     'rxraft sim --hours 100',

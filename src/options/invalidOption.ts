@@ -1,7 +1,9 @@
 import { BrandedError } from '../brandedError.js'
 
 /**
- * An option is unknown, or has a value that cannot work; nothing was started.
+ * An option is unknown, or has a value that cannot work. Nothing was started. Every function and call throws this error
+ * for an option that it does not know, and names the nearest right one. A key whose value is `undefined` passes, and so
+ * do further keys in `tls`. You may spread an `App` wherever its `slices` go.
  *
  * @example
  * try {

@@ -4,7 +4,8 @@ import type { Server } from './state/server.js'
 
 /*
  * Not in the paper, where a server either works or has stopped. A real one may be half alive. Each way of being so is a
- * condition, and this file says what each means (docs/troubleshooting.md#conditions). No condition decides a vote or a commit.
+ * condition, and this file says what each means (docs/troubleshooting.md#conditions). No condition decides a vote or a
+ * commit.
  */
 
 const wanted = 0

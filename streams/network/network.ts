@@ -7,13 +7,20 @@ import type { LastRun, Run } from '../../src/raft/state/runs.js'
 
 /**
  * The network refused something, and it never reaches the core. Or it let in a server whose answers do not count.
- * `reason` says what is wrong. The kind `copy` means: that server runs from a copy of a data directory. The kind
- * `removed` means: this server is not a member any more.
+ * `reason` says what is wrong.
  */
 export interface Rejected {
   readonly _tag: 'Rejected'
   /** The sender, if known: a server's name after the handshake, an address before it. */
   readonly from: string | null
+  /**
+   * - `handshake`: the greeting was refused, or the sender has a new data directory and does not count yet.
+   * - `copy`: the sender runs from a copy of its data directory.
+   * - `frame`, `message`: the bytes or the message are invalid. Another program may call this port, or a snapshot has
+   *   failed its `check`.
+   * - `limit`: a connection was not accepted, as beyond `maxConnections`.
+   * - `removed`: this server is no longer a member, so close it.
+   */
   readonly kind: 'frame' | 'message' | 'handshake' | 'copy' | 'limit' | 'removed'
   readonly reason: string
 }
@@ -87,8 +94,9 @@ export type Network = (message$: Observable<Message>, user?: NetworkUser) => Obs
  */
 export interface NetworkError {
   /**
-   * `AddressInUse`: another server has this port or this name. `NetworkFailed`: the network cannot listen, a message is
-   * too long to send, or the transport has ended.
+   * `AddressInUse`: another server has this port or this name. `NetworkFailed`: the network cannot listen, as at an
+   * address that is not this machine's. A server also stops with this tag if a message is too long to send, if the
+   * `arrived$` of your own network has ended, or if it is a replica that was removed.
    */
   readonly _tag: 'AddressInUse' | 'NetworkFailed'
   readonly message: string

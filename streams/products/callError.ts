@@ -32,7 +32,8 @@ export type CallError =
   | ErrorWith<'ClientError', 'Refused' | 'Denied' | 'Unavailable' | 'Overloaded' | 'Closed' | 'Aborted' | 'Indeterminate'>
 
 /**
- * True for the error of a call, also from another copy of this package. Any other error is a mistake of the program.
+ * True for the error of a call, also from another copy of this package. Any other error is a mistake of the program. So
+ * with fp-ts, let the second function of `taskEither.tryCatch` return such an error, and throw any other one.
  *
  * @example
  * const statusOf = (error: unknown) => (isCallError(error) && error.mayRepeat ? 503 : 500)

@@ -22,8 +22,8 @@ export interface ReplicaHealth {
   /** Why it is not ready; null if it is. */
   readonly reason: string | null
   /**
-   * The present troubles of this replica or its cluster, each with its cause and remedy (docs/troubleshooting.md#conditions). A replica
-   * with a condition may still be ready. Later releases may add tags.
+   * The present troubles of this replica or its cluster, each with its cause and remedy
+   * (docs/troubleshooting.md#conditions). A replica with a condition may still be ready. Later releases may add tags.
    */
   readonly conditions: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
   /** Its role in Raft, such as `Leader` or `Follower`. Null once it has stopped. */
@@ -34,7 +34,10 @@ export interface ReplicaHealth {
   readonly voters: ReadonlyArray<NodeId>
   /** The members that receive the log and do not vote. */
   readonly learners: ReadonlyArray<NodeId>
-  /** The number of voters that may still fail. At a follower it is up to two seconds old. */
+  /**
+   * The number of voters that may still fail. At a follower it is up to two seconds old. A new fault can take 30
+   * seconds to show, and a full or stalled disk shows only once a write has met it.
+   */
   readonly failureTolerance: number
 }
 

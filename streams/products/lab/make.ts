@@ -22,7 +22,7 @@ export type { LabOptions } from './options.js'
  * state in `persister`. Throws `InvalidOption` or `UnreadableRaftState`.
  *
  * Without a no-op at the start of a term, so that the first command gets index 1; see
- * docs/inside/lab.md for what else differs from `createRaft`.
+ * docs/inside/lab.md in the repository for what else differs from `createRaft`.
  *
  * @example
  * const network = labNetwork({ servers: 3, scheduler, random })

@@ -64,7 +64,8 @@ export interface Store<S, Type extends string = string>
   /**
    * Lets the runs of its jobs end, and the work that listens to `closing$`. Then it refuses new commands as `Stopped`,
    * lets those in flight end, and hands over if it leads. After `drainMs` and three times `electionTimeoutMs.max` at
-   * most, it closes the storage. Await it, or subscribe to it.
+   * most, it closes the storage. The last upload of an archive may take another `drainMs`. On a disk that hangs, the
+   * call ends only when the write returns. Await the call, or subscribe to it.
    */
   close(): Close<StopReason>
   /** Ends at once, like a killed process. */

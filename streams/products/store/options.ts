@@ -78,22 +78,23 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly sessionTtlMs?: number
   /**
    * How long the store keeps the answers and reasons of commands for a page that returns late. A deleted value leaves
-   * the replicas' disks after this time plus about a tenth (docs/backups.md#erase-a-customer). At least 1,000. Default: three weeks.
+   * the replicas' disks after this time plus about a tenth (docs/backups.md#erase-a-customer). If the clock of an only
+   * voter jumps, answers may expire early. At least 1,000. Default: three weeks.
    */
   readonly forgetAfterMs?: number
   /**
-   * The limits for the option `idempotencyKey` of `dispatch`. The leader's limits apply. Default: a day, and an eighth
-   * of `maxStateBytes`.
+   * The limits for the option `idempotencyKey` of `dispatch`. The leader's limits apply. A `scheduler` of your own must
+   * be monotonic, or a jump of the clock could expire keys early. Default: a day, and an eighth of `maxStateBytes`.
    */
   readonly idempotencyKeys?: {
     /**
-     * The time for which each key is remembered, at least 1,000. If you set it, no key goes earlier. Default: a day,
-     * but the oldest keys leave a full table after ten minutes.
+     * The time for which each key is remembered, at least 1,000. If you set it, no key goes earlier, not even from a
+     * full table. Default: a day, but the oldest keys leave a full table after ten minutes.
      */
     readonly keepMs?: number | undefined
     /**
-     * The room for all keys, with their outcomes, which do not count for `maxStateBytes`. New keys are refused if none
-     * may go. Default: an eighth of `maxStateBytes`, from 4 to 64 MiB.
+     * The room for all keys with their outcomes, at most 1 GiB. They do not count for `maxStateBytes`. New keys are
+     * refused if none may go. Default: an eighth of `maxStateBytes`, from 4 to 64 MiB.
      */
     readonly maxBytes?: number | undefined
   }

@@ -14,7 +14,8 @@ export interface LinearizableReads<S> {
    * Resolves with a part of the state, or by default all of it, including every command that was acknowledged before
    * the call. Any server or page can answer. It waits without a leader, and while a page is offline. Rejects with a
    * `ReadError` if the server or page stops, if `maxReads` reads are waiting, if the signal is aborted, or if a page's
-   * server is too old to answer.
+   * server is too old to answer. A page has at most 10,000 waiting reads. It also waits while it was built for another
+   * version than the active one.
    */
   read<T = S>(select?: (state: S) => T, options?: WaitOptions): Promise<T>
   /** A linearizable read as a cold stream: subscribing begins a read, and unsubscribing cancels it. */

@@ -11,7 +11,8 @@ export interface ChangesOptions extends WaitOptions {
   /**
    * The `position` of the last change that the reader has. It may come from any server, and the stream waits at a
    * server that is behind it. A position of another cluster, or one that a restore has lost, fails as `OtherHistory`.
-   * It passes only if its term and checksum agree by chance. Default: none.
+   * It passes only if its term and checksum agree by chance. A position is a string, and a later position compares as
+   * greater. Default: none.
    */
   readonly after?: string | null | undefined
   /**

@@ -97,7 +97,9 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
   /**
    * Changes the members (§6), at once and only once. `MembershipStage` reports the progress. Servers in `add` join as
    * learners, catch up, and then vote. Only the leader accepts it; other servers refuse it and name the leader. Throws
-   * `InvalidOption` if a name is not valid.
+   * `InvalidOption` if a name is not valid. With `forwardProposals`, a leader that is removed or demoted first lets the
+   * proposals in flight end, unless it is the only voter. If the change is refused after that wait, the leader keeps
+   * its vote, but still hands over.
    */
   changeMembership(change: Membership): MembershipStory
   /**
@@ -111,9 +113,10 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
   transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent, NewLeader>
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
-   * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`, but
-   * those at the followers of `openRaft` wait. Throws `InvalidOption` if `to` is not a valid name. Replicas and
-   * key/value servers prefer a voter that has applied the log, and then the highest `electionPriority`.
+   * once and only once; `TransferEvent` reports the progress. Meanwhile a store, `openRaft` and a server with
+   * `forwardProposals` keep new commands for the next leader. Without that option, a server of `createRaft` refuses
+   * them as `Transferring`. Throws `InvalidOption` if `to` is not a valid name. Replicas and key/value servers prefer a
+   * voter that has applied the log, and then the highest `electionPriority`.
    */
   transferLeadership(to?: string): LeadershipTransfer
   /**

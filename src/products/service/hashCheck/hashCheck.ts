@@ -1,9 +1,9 @@
 import { type JudgedReplica, verdict } from './verdict.js'
 
 /*
- * Replicas compare their states through the log (docs/troubleshooting.md#hash-checks). `CheckHashes` names the log index.
- * Each replica hashes the state that it had there, and says so with `ReportHash`. So all of them come to the same
- * verdict, at the same entry, and a snapshot keeps it.
+ * Replicas compare their states through the log (docs/troubleshooting.md#hash-checks). `CheckHashes` names the log
+ * index. Each replica hashes the state that it had there, and says so with `ReportHash`. So all of them come to the
+ * same verdict, at the same entry, and a snapshot keeps it.
  */
 
 /** A member of the cluster. The same id with another data directory is another replica. */

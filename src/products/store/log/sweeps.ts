@@ -2,8 +2,9 @@ import * as shape from '../format/shape.js'
 
 /*
  * A deleted value has copies: in the log, in the last snapshot, and in the replies that are kept for retries. A sweep
- * is the entry that limits their age (docs/backups.md#erase-a-customer). It dates the changes since the previous sweep, and expires the
- * replies that an earlier sweep has dated. Three intervals later, each replica replaces its log up to that sweep.
+ * is the entry that limits their age (docs/backups.md#erase-a-customer). It dates the changes since the previous sweep,
+ * and expires the replies that an earlier sweep has dated. Three intervals later, each replica replaces its log up to
+ * that sweep.
  *
  *   changes   -a-b---------------------------
  *   sweeps    -----1--------------------2----     1 dates a and b, and 2 expires their replies. Then the store rests.

@@ -28,9 +28,11 @@ export type QueryResult<Value> =
 export interface QueryRefused {
   readonly _tag: 'Refused'
   /**
-   * `Denied`: by `allow`. `Invalid`: the arguments do not fit. `Unknown`: the server has no such query. `OtherVersion`:
-   * the page was built for another version of the store. `TooMany` and `TooLarge`: a limit of the page. `Failed`: a
-   * function of the query has thrown.
+   * `Denied`: `allow` has refused, or the server refuses the page or its token. `Invalid`: the arguments do not fit, or
+   * `after` is not a cursor of this query. `Unknown`: the server has no such query. `OtherVersion`: the page was built
+   * for another version of the store. `TooMany` and `TooLarge`: a limit of the page. `Failed`: a page has a user and
+   * the query lacks `allow`, a function of the query has thrown, or the result is not JSON. `onTrouble` of `serveStore`
+   * then has the error.
    */
   readonly reason: 'Denied' | 'Invalid' | 'Unknown' | 'OtherVersion' | 'TooMany' | 'TooLarge' | 'Failed'
   readonly message: string

@@ -123,7 +123,8 @@ export function reducer<A, D, R extends Returned<NoInfer<D>>, Args extends Reado
  * Defines a reducer whose payload is validated by a Standard Schema, such as one from zod. The schema runs on the
  * server that receives the command, and the reducer gets its output. The schema must be synchronous. Only its output is
  * replicated, so its defaults and transforms may use the clock. The leader runs its own schema again to add missing
- * defaults, so keep side effects out of a schema.
+ * defaults, so keep side effects out of a schema. The leader adds no default if its schema refuses that output, as it
+ * may after a transform. So with a transform, let the reducer cope with a missing field during a deployment.
  */
 export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> = void, Args extends ReadonlyArray<unknown> = ArgsOf<Input>>(
   schema: StandardSchema<Input, Output>,

@@ -82,7 +82,9 @@ export interface ShardedServer extends Disposing {
   readonly map$: IterableObservable<ShardMap>
   /** Every step of every group, from now on. */
   readonly steps$: IterableObservable<ShardStep>
-  /** The hash alarm of the map (docs/troubleshooting.md#hash-checks); replays the last. Each shard has its own alarm. */
+  /**
+   * The hash alarm of the map (docs/troubleshooting.md#hash-checks); replays the last. Each shard has its own alarm.
+   */
   readonly mapAlarm$: Store<unknown>['hashAlarm$']
   /** The servers here, by group; replays the last. */
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
@@ -95,30 +97,30 @@ export interface ShardedServer extends Disposing {
    * counts as UTF-8.
    */
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   divide(prefix: string | Uint8Array): IterableObservable<ShardStep>
   /** Ends a division before its switch. The keys stay where they are, and the new group is removed. */
   callOff(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   join(machine: string | NewMachine): IterableObservable<ShardStep>
   /** Moves all replicas away from a machine. It needs `force` if groups have fewer replicas afterwards. */
   drain(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   drain(machine: string): IterableObservable<ShardStep>
   /**
    * A machine leaves for good. If it is lost, its replicas are made anew elsewhere. It needs `force` as `drain` does.
    */
   leave(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   leave(machine: string): IterableObservable<ShardStep>
   /** Moves one replica of a group, by default away from the machine with most of them. */
   move(
     replica: { readonly group: number; readonly from?: string; readonly to: string },
     options?: WaitOptions,
   ): IterableObservable<ShardStep>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   move(replica: { readonly group: number; readonly from?: string; readonly to: string }): IterableObservable<ShardStep>
   /**
    * Bootstraps a group again that has lost its majority for good, with the replica on `from`. Writes that only the

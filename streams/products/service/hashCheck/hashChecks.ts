@@ -49,7 +49,9 @@ export interface HashChecks {
 /** An alarm is not announced if it ends within this time, as one does in a log that is replayed. */
 const auditMs = 1_000
 
-/** The hash checks of a server, for the key/value store and for `rxraft/store` (docs/troubleshooting.md#hash-checks). */
+/**
+ * The hash checks of a server, for the key/value store and for `rxraft/store` (docs/troubleshooting.md#hash-checks).
+ */
 export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
   const { raft, store$, advice, isWrong = () => false, takeSnapshot, scheduler } = options
   const check = () => store$.value.hashCheck

@@ -63,12 +63,14 @@ export interface DispatchOptions extends WaitOptions {
   /**
    * While the store remembers this key, the command applies at most once for it and this `user`. A repeat at any server
    * ends as the first call did. The key has 1 to 255 characters. `optimistic$` does not show such a command, because it
-   * may be a repeat. Default: no key, so each call is a new command.
+   * may be a repeat. A call that has waited for more than ten minutes, or for your `keepMs`, ends as `Indeterminate`,
+   * because its key may be gone. A page refuses this option. Default: no key, so each call is a new command.
    */
   readonly idempotencyKey?: string | undefined
   /**
-   * The text that a repeat must have too, such as the client's request. It is compared in place of the command.
-   * Default: a repeat must have an equal command.
+   * The text that a repeat must have too, such as the client's request. It is compared in place of the command. The
+   * store looks up the key before it applies `version` and `commandMigrations`, so give a fingerprint if a release
+   * changes the payload. The payload must still pass your schema. Default: a repeat must have an equal command.
    */
   readonly fingerprint?: string | undefined
 }
@@ -79,7 +81,10 @@ export interface DispatchOptions extends WaitOptions {
 export type DispatchFailure<E = unknown> =
   /** It is committed, and its reducer returned `decline(reason)`. The state is as it was. */
   | Declined<E>
-  /** It is committed, and its reducer threw. The state is as it was. */
+  /**
+   * It is committed, and the state is as it was. Its reducer threw, is `async`, returned no next state, or made a value
+   * that cannot be replicated. A command also ends in this way if five leaders crashed or hung while they ran it.
+   */
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   /** The command exceeds `limit`: too many commands are pending, it is too large, or it would grow a full state. */
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
@@ -93,11 +98,19 @@ export type DispatchFailure<E = unknown> =
    * `isOutdated`: it was made for a version that is not active any more.
    */
   | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
-  /** It was dispatched at a leader that ran `whileLeading` or a `singleton`, and that leader's term has ended first. */
+  /**
+   * It was dispatched at a leader that ran `whileLeading` or a `singleton`, and that leader's term has ended first.
+   * Dispatch it again, unless it belongs to that work. A page never gets this reason.
+   */
   | { readonly _tag: 'NotLeader'; readonly leader?: undefined }
-  /** Another command with this idempotency key has run, or the table of keys is full. */
+  /**
+   * `DifferentCommand`: another command with this idempotency key has run. `TooManyKeys`: the table of keys is full.
+   */
   | { readonly _tag: 'DifferentCommand' | 'TooManyKeys' }
-  /** Its session was lost, this server or page stopped, or its signal was aborted. It may still be applied. */
+  /**
+   * Its session was lost, this server or page stopped, its signal was aborted, or it has a key and has waited too long.
+   * It may still be applied.
+   */
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted

@@ -6,9 +6,9 @@ import type { SimulateStoreOptions } from './options.js'
 import type { SimulatedStore } from './result.js'
 
 /**
- * Runs an application under faults, in virtual time (docs/testing-a-store.md#the-whole-application-under-faults). Its code is ordinary code, with promises,
- * timers, clocks and random numbers. `app` is called anew for each run, so make your fakes in it. Rejects with a
- * `SimulationError` that tells a shrunk story, or with `InvalidOption`. It needs Node.
+ * Runs an application under faults, in virtual time (docs/testing-a-store.md#the-whole-application-under-faults). Its
+ * code is ordinary code, with promises, timers, clocks and random numbers. `app` is called anew for each run, so make
+ * your fakes in it. Rejects with a `SimulationError` that tells a shrunk story, or with `InvalidOption`. It needs Node.
  *
  * Each replica, page and user has its own time and random numbers. Other code, such as the test runner, keeps the real
  * ones.

@@ -26,7 +26,8 @@ export interface TraceRejected {
  * Checks if Figure 2 allows a trace of a whole cluster. It replays the trace, line by line, against a statement of
  * Figure 2 that was written from the paper and shares no code with the servers. It knows what all servers know and
  * remembers every message. So it sees a message that no server sent, a promise that was not on disk, and every breach
- * of Figure 3. It departs from the paper where the library does (docs/inside/divergences.md), and nowhere else.
+ * of Figure 3. It departs from the paper where the library does (docs/inside/divergences.md in the repository), and
+ * nowhere else.
  *
  * The lines are in the order in which they happened, from the first `Started` of each server on. A server that starts
  * again has crashed.

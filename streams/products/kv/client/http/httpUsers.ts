@@ -44,7 +44,7 @@ export interface HttpUsersOptions {
 export interface HttpUsers {
   /** Changes users or roles, once. `revision` rises with each change. */
   change(change: UserChange, options?: WaitOptions): Promise<t.TypeOf<typeof AuthChanged>>
-  /** The same as a callback of `map` or `concatMap`. */
+  /** This form lets you pass the method itself to `map` or `concatMap`. */
   change(change: UserChange): Promise<t.TypeOf<typeof AuthChanged>>
   /** All users, in the order of their names. */
   users(options?: WaitOptions): Promise<t.TypeOf<typeof Users>['users']>
