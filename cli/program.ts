@@ -28,7 +28,7 @@ export const run = async (
 ): Promise<CliOutcome | null> => {
   let outcome: CliOutcome | null = null
   const program = new Commander('rxraft')
-    .description('A replicated key/value store on Raft: servers, and a client for them and for the replicas of `openStore`.')
+    .description('Operates the replicas of `openStore` and `openRaft`, and runs a replicated key/value store.')
     .version(version, '-v, --version')
     .exitOverride()
     .configureOutput({

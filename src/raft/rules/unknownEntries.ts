@@ -37,7 +37,7 @@ const unknown = (index: LogIndex, what: string, version: number): InvariantViola
   new InvariantViolation(
     'every committed entry is known',
     `Entry ${index} ${what}, which this build does not know: run a version of rxraft that knows cluster version ${version} or newer. ` +
-      'Nothing is lost: this server goes on from here.',
+      'This server then goes on, and nothing is lost.',
     index,
   )
 
@@ -46,7 +46,7 @@ const olderStateMachine = (index: LogIndex, needed: number, { stateMachineVersio
     'every committed entry is known',
     `Entry ${index} belongs to a cluster whose commands have version ${needed}, and the state machine here knows version ${version}: ` +
       `run a build of your program whose option ${holdsVersion === true ? 'version' : 'stateMachineVersion'} is at least ${needed}. ` +
-      'Nothing is lost: this server goes on from here. If the directory belongs to another program, give yours its own.',
+      'This server then goes on, and nothing is lost. If the directory belongs to another program, give yours its own.',
     index,
     `This code is too old: deploy version ${needed}, so that every committed entry is known.`,
   )

@@ -57,7 +57,7 @@ describe('an entry of a kind that this build does not know', () => {
         index: 2,
         message:
           'every committed entry is known\nEntry 2 has kind 7, which this build does not know: run a version of rxraft that knows cluster version 11' +
-          ' or newer. Nothing is lost: this server goes on from here.',
+          ' or newer. This server then goes on, and nothing is lost.',
       }),
     )
   })
