@@ -20,7 +20,8 @@ interface Asked extends SearchBounds {
   readonly firstSeed: number
 }
 const program = tool('search', 'Looks at every state within the bounds. Exits with 1 if a property does not hold.')
-for (const [name, bound] of Object.entries(defaultBounds)) program.option(`--${name} <N>`, 'see docs/api/testing.md#searchbounds', Number, bound)
+for (const [name, bound] of Object.entries(defaultBounds))
+  program.option(`--${name} <N>`, 'see docs/api/testing.md#searchbounds', Number, bound)
 const {
   seconds: maxSeconds,
   noop: leaderNoop,

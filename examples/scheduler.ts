@@ -1,4 +1,4 @@
-import { exhaustMap, filter, interval, retry, switchMap, take } from 'rxjs'
+import { exhaustMap, filter, interval, retry, switchMap, take, tap } from 'rxjs'
 import { memoryNetwork, memoryStorage } from 'rxraft'
 import { type Client, createClient, createKvServer, memoryTransport, op, when } from 'rxraft/kv'
 
@@ -13,6 +13,7 @@ const runsOf = (client: Client, job: string, everyMs: number) => {
   return client.campaign(`${job}/leader`, '').pipe(
     switchMap(({ key }) => interval(everyMs).pipe(exhaustMap(() => nextRun(key)))),
     filter((run) => run > 0),
+    tap({ error: console.error }),
     retry({ delay: everyMs }), // the lead was lost: stand for it again
   )
 }

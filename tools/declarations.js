@@ -32,7 +32,7 @@ const keepReachable = (folder) => {
  * type only if it has loaded the entry that exports it.
  */
 const namedThrough = {
-  node: ['index', 'store'],
+  node: ['index', 'store', 'kv'],
   testing: ['store'],
   lab: ['index'],
   react: ['store'],

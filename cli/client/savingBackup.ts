@@ -24,7 +24,12 @@ export interface Checked {
 }
 
 /** Gets a backup for the file `name`, and passes it to `use`. `folder` has room for temporary files. */
-export type WithBackup = (call: CommandCall, name: string, use: (backup: Checked) => Promise<CliOutcome>, folder?: string) => Promise<CliOutcome>
+export type WithBackup = (
+  call: CommandCall,
+  name: string,
+  use: (backup: Checked) => Promise<CliOutcome>,
+  folder?: string,
+) => Promise<CliOutcome>
 
 /** The command that writes such a backup to a file, a pipe or a device. */
 export const backupCommand =

@@ -46,7 +46,13 @@ const ms = (n: number): string => `${Math.round(n).toLocaleString('en')} ms`
 const time = (at: number): string => new Date(at).toISOString().slice(11, 23)
 
 /** Why a server heard nothing of its leader. */
-const causeOf = (leader: string, at: number, silentMs: number, happened: ReadonlyArray<Happened>, runs: ReadonlyArray<TimelineRun>): string => {
+const causeOf = (
+  leader: string,
+  at: number,
+  silentMs: number,
+  happened: ReadonlyArray<Happened>,
+  runs: ReadonlyArray<TimelineRun>,
+): string => {
   const heardAt = at - silentMs
   const of = runs.filter(({ id }) => id === leader)
   const run = of.findLast(({ from, until }) => from <= heardAt + 50 && until >= heardAt - missingMs)

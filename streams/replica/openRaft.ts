@@ -20,7 +20,7 @@ import { createResources } from './resources.js'
 import { without } from '../../src/options/names.js'
 import { checkSnapshots, raftNames, serverAdvice } from '../server/optionNames.js'
 
-/** The options that `openRaft` has beside those of its server. */
+/** The options that `openRaft` adds to the options of its server. */
 export type OpenRaftOptions = ReplicaOptions & {
   /**
    * The longest time that a proposal or `readValue` waits while no leader is known. Then the call fails as

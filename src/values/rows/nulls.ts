@@ -29,7 +29,12 @@ const headsOf = (text: string): ReadonlyArray<string> => text.match(/[^\t]*\t/g)
  * The parts of a run whose entries have all required values, in the order of reading. Entries with the same first
  * fields are taken or skipped together, and so is a branch of the tree without any null.
  */
-export function* runsWithValues(entries: Lines, [start, end]: RankRun, required: RequiredFields, isReversed: boolean): Generator<RankRun, void> {
+export function* runsWithValues(
+  entries: Lines,
+  [start, end]: RankRun,
+  required: RequiredFields,
+  isReversed: boolean,
+): Generator<RankRun, void> {
   let rest: RankRun = [start, end]
   while (rest[0] < rest[1]) {
     const entry = required.length === 0 ? undefined : findNull(entries, rest, isReversed)

@@ -86,15 +86,10 @@ export const flightRecorder = (server: Recorded | RecordedMachine, options: Flig
   })
 }
 
-interface RecordedGroup {
-  readonly group: number
-  readonly raft: Recorded
-}
+type RecordedGroup = Readonly<{ group: number; raft: Recorded }>
 
 /** A machine with several groups. It runs for as long as its own `raft`. */
-interface RecordedMachine extends RecordedGroup {
-  readonly servers$: Observable<ReadonlyMap<number, RecordedGroup>>
-}
+type RecordedMachine = RecordedGroup & { readonly servers$: Observable<ReadonlyMap<number, RecordedGroup>> }
 
 /** Emits the machine's own server, and each other one before it starts. */
 const groupsOf = ({ group, raft, servers$ }: RecordedMachine): Observable<RecordedGroup> =>

@@ -35,7 +35,10 @@ export const entryKey = (index: number): string => `entry ${digits(index)}`
 export const pieceKey = (ref: number, offset: number): string => `piece ${digits(ref)} ${digits(offset)}`
 
 /** The entries from `from` on, or those from `from` on and before `to`. */
-export const entries = (from: number, to?: number): RecordRange => ({ from: entryKey(from), to: to === undefined ? 'entry~' : entryKey(to) })
+export const entries = (from: number, to?: number): RecordRange => ({
+  from: entryKey(from),
+  to: to === undefined ? 'entry~' : entryKey(to),
+})
 /** The snapshots from `from` on, or those from `from` on and before `to`. */
 export const snapshots = (from: number, to?: number): RecordRange => ({
   from: pieceKey(from, 0),

@@ -116,7 +116,8 @@ const watchRule = (
 const verbs = { RuleBroken: 'is broken', RowFailed: 'fails', ServerStopped: 'stops' } as const
 
 /** Two lines: what went wrong when, and the value or the exception. */
-export const printFailure = ({ _tag, at, subject, message }: ProgramFailure): string => `${subject} ${verbs[_tag]} at ${at} ms:\n  ${message}`
+export const printFailure = ({ _tag, at, subject, message }: ProgramFailure): string =>
+  `${subject} ${verbs[_tag]} at ${at} ms:\n  ${message}`
 
 /** True if a state machine got a command. */
 export const gotCommand = (happenings: ReadonlyArray<Happening>): boolean =>

@@ -122,6 +122,7 @@ const machineRows = (machine: ShardedServer): Table['rows'] => {
   const refused = (step$: Observable<unknown>): Promise<unknown> => refusable(lastValueFrom(step$, { defaultValue: null }))
   return {
     ...lifecycle,
+    group: onlyData,
     ...streamsOf(machine, 'map$', 'steps$', 'mapAlarm$', 'servers$', 'trouble$'),
     server: () => machine.server(0),
     divide: () => refused(machine.divide('', lasting)),

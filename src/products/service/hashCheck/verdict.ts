@@ -26,7 +26,10 @@ export interface JudgedReplica {
  *  3. a replica without a hash keeps its status;
  *  4. so whenever a replica is outvoted, a majority of the voters are sound.
  */
-export const verdict = <R extends JudgedReplica>(voters: ReadonlyArray<ReadonlyArray<string>>, replicas: ReadonlyArray<R>): ReadonlyArray<R> => {
+export const verdict = <R extends JudgedReplica>(
+  voters: ReadonlyArray<ReadonlyArray<string>>,
+  replicas: ReadonlyArray<R>,
+): ReadonlyArray<R> => {
   const hashOf = (voter: string): number | null => replicas.find(({ id }) => id === voter)?.hash ?? null
   const hashed = replicas.filter(({ hash }) => hash !== null)
   const agreed = hashed.find(({ hash }) => isQuorum(voters, (voter) => hashOf(voter) === hash))

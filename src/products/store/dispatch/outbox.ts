@@ -330,7 +330,8 @@ export const addBatch = <C extends QueuedCommand>(
 const wasSentAhead = ({ id }: OutboxBatch<unknown>): boolean => id.oldest !== undefined
 
 /** The first batch, and those that were sent ahead. The restored batches of a page wait for their turn. */
-const inFlight = <C>({ batches }: OutboxState<C>): ReadonlyArray<OutboxBatch<C>> => batches.filter((batch, i) => i === 0 || wasSentAhead(batch))
+const inFlight = <C>({ batches }: OutboxState<C>): ReadonlyArray<OutboxBatch<C>> =>
+  batches.filter((batch, i) => i === 0 || wasSentAhead(batch))
 
 const send = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => [
   { ...state, phase: { _tag: 'Sending', mayBeApplied: true } },

@@ -49,7 +49,8 @@ interface PageProgress extends Pick<ClientState, 'history' | 'appliedIndex'> {
   readonly user: string | null
 }
 
-export type IncomingMessage = Welcome | WholeSnapshot | Changes | AnswerMessage | Read | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
+export type IncomingMessage =
+  Welcome | WholeSnapshot | Changes | AnswerMessage | Read | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
 
 export type ClientEvent =
   | IncomingMessage

@@ -11,7 +11,12 @@ import type { GrpcCall } from './grpc.js'
  * The whole answer to a read of a range. A server gives only so many keys at once, and says that there are more.
  * Clients of etcd would take them for all. So this reads the other pages too, at the revision of the first.
  */
-export const wholeRange = (context: EtcdContext, call: GrpcCall, command: Range, isSerializable: boolean): Observable<KvAnswerOf<'Ranged'>> => {
+export const wholeRange = (
+  context: EtcdContext,
+  call: GrpcCall,
+  command: Range,
+  isSerializable: boolean,
+): Observable<KvAnswerOf<'Ranged'>> => {
   const read = (query: Range, consistency: 'stale' | 'linearizable'): Observable<KvAnswerOf<'Ranged'>> =>
     execute(context, call, query, consistency) as Observable<KvAnswerOf<'Ranged'>>
   const first$ = read(command, isSerializable ? 'stale' : 'linearizable')

@@ -56,7 +56,12 @@ export const watchPrefix = (groups: Groups, prefix: Key, from: Revision | Positi
  * The history of a group begins when it gets its keys. An older revision is in a group that had them before, so these
  * are asked in turn: `holders` has the latest first. If none has it, the latest says from where to go on.
  */
-const fromRevision = (groups: Groups, prefix: Key, first: Revision, [group, ...former]: ReadonlyArray<number>): Observable<WatchedMessage> => {
+const fromRevision = (
+  groups: Groups,
+  prefix: Key,
+  first: Revision,
+  [group, ...former]: ReadonlyArray<number>,
+): Observable<WatchedMessage> => {
   let hasBegun = false
   const isMissing = (error: unknown): boolean => !hasBegun && error instanceof WatchError && error.reason._tag === 'Compacted'
   const begin = tap<WatchedMessage>(({ message }) => (hasBegun ||= message.revision >= first))

@@ -1,4 +1,4 @@
-import { firstValueFrom, of, type SchedulerLike } from 'rxjs'
+import { firstValueFrom, type SchedulerLike } from 'rxjs'
 import type { TimeSliced } from '../../../../src/timeSlices.js'
 import { noRollout } from '../../../../src/products/store/versions/rollout.js'
 import type { WaitOptions } from '../../../base/abort.js'

@@ -62,7 +62,11 @@ export interface OutboxOptions<R> {
 }
 
 /** An `Execute` that also learns about the batch. */
-export type Send = (entry: StoreEntry, onAttempt?: (mayBeApplied: boolean) => void, batch?: OutboxBatch<PendingCommand>) => Observable<Response>
+export type Send = (
+  entry: StoreEntry,
+  onAttempt?: (mayBeApplied: boolean) => void,
+  batch?: OutboxBatch<PendingCommand>,
+) => Observable<Response>
 
 /** A command that has not ended. */
 export interface PendingCommand extends QueuedCommand {

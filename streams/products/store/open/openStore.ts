@@ -24,7 +24,7 @@ import { storeContents } from '../archive/backupContents.js'
 import { storeHealth } from './health.js'
 import { storeMetrics } from './metrics.js'
 
-/** The options that `openStore` has beside those of its store. */
+/** The options that `openStore` adds to the options of its store. */
 export type OpenStoreOptions = ReplicaOptions & {
   /** Saves the store continuously, so that any recent moment can be restored. Default: no archive. */
   readonly archive?: ArchiveOptions | undefined

@@ -36,8 +36,10 @@ export const answerProposal = (
     take(1),
     map(() => failed('noMajority')),
   )
-  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: ExecutionResult) => AnswerMessage): Observable<AnswerMessage | Failed> =>
-    race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
+  const execute = (
+    proposed: Parameters<Execute>[0],
+    answerOf: (executed: ExecutionResult) => AnswerMessage,
+  ): Observable<AnswerMessage | Failed> => race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
 
   if (entry._tag === 'Register')
     return execute({ _tag: 'Register' }, ({ result, mayBeApplied }) => {
@@ -86,7 +88,11 @@ const isSurelyUnapplied = (replica: ReplicaState, { session, serial }: BatchName
 
 const rememberedAnswer = (replica: ReplicaState, batch: BatchName): BatchAnswer | undefined => findAnswer(replica, batch)?.result
 
-const answer = (result: AnswerMessage['result'], mayBeApplied: boolean): AnswerMessage => ({ _tag: 'Answer', result, isUnsure: mayBeApplied })
+const answer = (result: AnswerMessage['result'], mayBeApplied: boolean): AnswerMessage => ({
+  _tag: 'Answer',
+  result,
+  isUnsure: mayBeApplied,
+})
 
 const unknownSession = (session: number, mayBeApplied: boolean): AnswerMessage => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
 

@@ -24,7 +24,7 @@ it('a server without an autopilot says at /readyz that it has another history, u
     arrivals[at]!.next({ _tag: 'Received', message })
     const { commitIndex } = await firstValueFrom(raft.state$.pipe(filter(({ refused }) => refused !== undefined)))
     const { status, text } = await cluster.ask(id, { path: '/readyz' })
-    expect([status, text]).toEqual([503, expect.stringMatching(`${id} has another history than ${leader}.*lost-data.md#two-histories`)])
+    expect([status, text]).toEqual([503, expect.stringMatching(`${id} has another history than ${leader}.*repairs.md#two-histories`)])
 
     cluster.network.rejoin(id)
     await firstValueFrom(raft.state$.pipe(filter((state) => state.commitIndex > commitIndex && state.log.termAt(state.commitIndex)! > 99)))

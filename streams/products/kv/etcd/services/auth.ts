@@ -144,8 +144,12 @@ const changing = <Request>(context: EtcdContext, request: Message<Request>, howO
   unary(request, headerResponse, (asked, call) => change(context, call, howOf(asked)))
 
 /** What the store has now, for a user against which `refusalOf` gives no reason. */
-const authFor = (context: EtcdContext, call: GrpcCall, refusalOf: RefusalOf, rights: ReadonlyArray<Right> = ['operate']): Observable<Auth> =>
-  allowedBy(context, call, refusalOf, rights).pipe(map(() => context.server.store().auth))
+const authFor = (
+  context: EtcdContext,
+  call: GrpcCall,
+  refusalOf: RefusalOf,
+  rights: ReadonlyArray<Right> = ['operate'],
+): Observable<Auth> => allowedBy(context, call, refusalOf, rights).pipe(map(() => context.server.store().auth))
 
 const listing = (context: EtcdContext, response: typeof userListResponse, namesIn: (auth: Auth) => Iterable<Key>): Method =>
   unary(empty, response, (_, call) =>

@@ -158,7 +158,11 @@ export const lockService = (context: EtcdContext, random: () => number): Readonl
 export const electionService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
   const queues = waitQueuesOf(context, random)
   /** Executes an operation if this leader still leads. */
-  const asLeader = (call: GrpcCall, leader: messages.LeaderKey | undefined, operation: (key: Key) => TxnOp): Observable<KvAnswerOf<'TxnDone'>> => {
+  const asLeader = (
+    call: GrpcCall,
+    leader: messages.LeaderKey | undefined,
+    operation: (key: Key) => TxnOp,
+  ): Observable<KvAnswerOf<'TxnDone'>> => {
     if (leader === undefined) throw failure('MissingLeaderKey')
     const key = keyOfBytes(leader.key)
     const txn: Txn = {

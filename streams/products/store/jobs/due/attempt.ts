@@ -80,7 +80,8 @@ export const attempt = (
       )
     }
     // A retry gets the commands in the kind in which the work has given them: at once, or as a stream.
-    const failureOfCommand = (): AttemptFailure | undefined => (ifDue ? ofCommand : ofCommand && { ...ofCommand, unsent: from(ofCommand.unsent) })
+    const failureOfCommand = (): AttemptFailure | undefined =>
+      ifDue ? ofCommand : ofCommand && { ...ofCommand, unsent: from(ofCommand.unsent) }
     return concat(
       command$.pipe(concatMap(send), ignoreElements()),
       defer(() => of(ofWork ?? failureOfCommand() ?? null)),

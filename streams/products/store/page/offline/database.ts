@@ -86,7 +86,8 @@ const beginningWith = (prefix: string): RecordRange => ({ from: prefix, to: `${p
 export const tabs = beginningWith('tab ')
 export const allCommands = beginningWith('command ')
 /** The rows of the table at this path, or of all tables. */
-export const rowsOf = (path?: ReadonlyArray<unknown>): RecordRange => beginningWith(path === undefined ? 'row ' : `row ${JSON.stringify(path)} `)
+export const rowsOf = (path?: ReadonlyArray<unknown>): RecordRange =>
+  beginningWith(path === undefined ? 'row ' : `row ${JSON.stringify(path)} `)
 export const rowKey = (path: ReadonlyArray<unknown>, key: string): string => rowsOf(path).from + JSON.stringify(key)
 export const queries = beginningWith('query ')
 export const queryKey = (key: string): string => `query ${key}`
