@@ -11,7 +11,7 @@ export interface Part<S, Internals = unknown> {
   readonly condition$?: Observable<Condition | null>
   /** Further fields of `health()`. */
   readonly health?: (server: S, internals: Internals) => Partial<ReplicaHealth>
-  /** Those of its fields that may quote the data of users, as a route without a login shows them. */
+  /** Masks its fields that may quote the data of users, for a route without a login. */
   readonly openHealth?: (health: ReplicaHealth) => Partial<ReplicaHealth>
   /** Further metrics. */
   readonly families?: (server: S, internals: Internals) => ReadonlyArray<MetricFamily>

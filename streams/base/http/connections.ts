@@ -50,7 +50,7 @@ const allowed = (): number => {
   }
 }
 
-/** Kept free for the disk and for connections between servers: a quarter of what is allowed, and so many at most. */
+/** Kept free for the disk and for connections between servers: a quarter of what is allowed, up to this number. */
 const maxKept = 128
 
 /**

@@ -28,7 +28,7 @@ export interface ByteLink {
   readonly to: NodeId
 }
 
-/** The place of a fragment among those of its run. */
+/** The place of a fragment in its run. */
 export interface FragmentPlace {
   readonly number: number
   readonly index: number
@@ -59,7 +59,7 @@ export const headerOf = (link: Buffer, { number, index, count }: FragmentPlace):
   return header
 }
 
-/** Null if the bytes are no fragment. Nothing in the result is proved yet. */
+/** Null if the bytes are not a fragment. Nothing in the result is proved yet. */
 export const fragmentIn = ({ buffer, byteOffset, length }: Uint8Array): Fragment | null => {
   const bytes = Buffer.from(buffer, byteOffset, length)
   const format = bytes[magic.length]

@@ -18,7 +18,7 @@ export interface ByteNetwork extends Network {
  *  - Up to 4,096 messages or 32 MiB wait for one server, each for three seconds. Further messages are lost, and Raft
  *    sends their content again. A receiver asks again for the fragments that it lacks.
  *  - The seal is AES-256-GCM. Other clients of the transport still see the names of the servers, and the sizes and
- *    times of the fragments. Whoever later learns the secret can read a recording.
+ *    times of the fragments. Anyone who later learns the secret can read a recording.
  *  - The server's `rejected$` and a replica's log report a `send` that fails, a wrong secret, and bytes that no server
  *    has sent. Each kind is reported once in ten seconds.
  *  - The network carries one group, so `createHost` cannot use it.

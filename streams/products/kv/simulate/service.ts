@@ -130,7 +130,7 @@ const drawServiceTuning = (random: () => number): ServiceTuning => ({
 const remembersKeys = ({ sessionTtlMs }: ServiceTuning): boolean => sessionTtlMs === 600_000
 
 /**
- * Snapshots with sessions are some twenty times as long as those of the registers, and so are their pieces. Otherwise
+ * Snapshots with sessions are some twenty times as long as the registers' snapshots, and so are their pieces. Otherwise
  * no leader could send a whole one where servers without pre-vote end its term again and again.
  */
 const longerPieces = ({ maxSnapshotChunkBytes = 1 << 20 }: Partial<Tuning>): Partial<Tuning> => ({

@@ -26,7 +26,7 @@ export const storeContents = async (
 
 /**
  * Sessions are named by indexes, which a restored cluster uses again. So a backup has none, and not the key that signs
- * those of pages.
+ * the sessions of pages.
  */
 const trimForBackup = (replica: ReplicaState): ReplicaState => ({
   ...replica,

@@ -26,7 +26,7 @@ import { type ArchiveFinding, verifyHistory } from './verify.js'
 /** The options of `openArchive`. */
 export interface OpenArchiveOptions extends WaitOptions {
   /**
-   * The history to read. It is needed if the sink has several, because the newest may be that of an empty cluster.
+   * The history to read. It is needed if the sink has several, because the newest may belong to an empty cluster.
    * Default: the only history.
    */
   readonly history?: string | undefined

@@ -58,7 +58,7 @@ export interface SimulatedStore<S> {
   /** The state at the end. */
   readonly state: S
   readonly simulatedMs: number
-  /** The number of commands that were reduced, without those of `setup`. */
+  /** The number of commands that were reduced. The commands of `setup` do not count. */
   readonly commands: number
   /** How often each fault had an effect. */
   readonly faults: Readonly<Partial<Record<StoreFaultName, number>>>
